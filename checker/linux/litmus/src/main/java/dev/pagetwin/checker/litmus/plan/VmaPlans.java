@@ -118,7 +118,7 @@ final class VmaPlans {
             return sequence(
                     take(new Mprotect(mm, part.va(), part.len(), prot, mte)),
                     pteLoop(new Batch.Protect(mm), single, Plans::repeat),
-                    // Linux 7.3 may now fold these PTEs and their neighbours into a contpte block, unlike the model.
+                    // Whether these PTEs and their neighbours now form a contpte block may differ from Linux 7.3.
                     when(
                             m -> addsMte && continuesFolio(m, part),
                             byRelease(DONE, meets(PlanLimit.FOLD_AFTER_TAGGING))));

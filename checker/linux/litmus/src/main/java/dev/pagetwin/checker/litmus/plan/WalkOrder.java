@@ -16,11 +16,11 @@ import java.util.function.Predicate;
  * The orders in which {@code rmap_walk} can find the mappings of a folio. The order matters if the walk ends early,
  * such as at a locked VMA, since only the mappings before that point are unmapped.
  *
- * <p>Linux sorts the VMAs by {@code vm_pgoff}, and those with equal offsets by when they last changed. The model has
- * neither. So it assumes that the VMAs of one process come in the order of the folio's pages, and that any process may
- * be ahead of another.
+ * <p>Linux sorts the VMAs by {@code vm_pgoff}, and VMAs with equal offsets by when they last changed. The model knows
+ * neither the offset nor the time. So it assumes that the VMAs of one process come in the order of the folio's pages,
+ * and that any process may be ahead of another.
  *
- * @param processes for each process, the VMAs that map the folio, up to the first that ends the walk
+ * @param processes for each process, the VMAs that map the folio, up to the first VMA that ends the walk
  */
 record WalkOrder(List<List<Visit>> processes) {
     /** The addresses that the walk visits in one VMA. */
@@ -33,15 +33,16 @@ record WalkOrder(List<List<Visit>> processes) {
     static WalkOrder of(Machine m, List<Address> addresses, Predicate<Address> ends) {
         List<List<Visit>> processes = new ArrayList<>();
         for (MmId mm : m.mms().keys()) {
-            List<Address> own = addresses.stream()
+            List<Address> addressesOfProcess = addresses.stream()
                     .filter(address -> address.mm().equals(mm))
                     .sorted(Comparator.comparingInt(address -> pageAt(m, address)))
                     .toList();
-            processes.add(visits(m, own, ends));
+            processes.add(visits(m, addressesOfProcess, ends));
         }
         return new WalkOrder(processes);
     }
 
+    /** The PFN that an address maps, as a key for sorting. */
     private static int pageAt(Machine m, Address address) {
         Pfn page = m.mm(address.mm()).page(address.va());
         return page == null ? 0 : page.index();
@@ -67,7 +68,7 @@ record WalkOrder(List<List<Visit>> processes) {
         return visits;
     }
 
-    /** The VMAs, and whether each ends the walk. Linux walks two folios in one order if these are equal. */
+    /** The VMAs, and whether each ends the walk. If two folios have equal lists, Linux walks both in the same order. */
     List<Stop> vmas() {
         return processes.stream()
                 .flatMap(List::stream)
@@ -76,8 +77,8 @@ record WalkOrder(List<List<Visit>> processes) {
     }
 
     /**
-     * Returns each possible walk as a list of addresses. In each, one process is walked up to the address that ends the
-     * walk. Before that, any number of VMAs of the other processes were visited.
+     * Returns each possible walk as a list of addresses. A walk first visits any number of VMAs of the other processes.
+     * It then goes through one process, up to the address that ends the walk.
      *
      * @param isLarge whether the folio is large. If not, two walks count as one if they visit the same addresses in the
      *     other processes
@@ -96,8 +97,8 @@ record WalkOrder(List<List<Visit>> processes) {
     }
 
     /**
-     * Every combination of how far the walk has come in the other processes, as the addresses that it has visited
-     * there.
+     * Lists the possible beginnings of a walk, before it comes to {@code endingProcess}. A beginning has the addresses
+     * of the first few VMAs of each other process, in every combination.
      */
     private List<List<Address>> progressOfOtherProcesses(List<Visit> endingProcess) {
         List<List<Address>> starts = List.of(List.of());
@@ -105,12 +106,12 @@ record WalkOrder(List<List<Visit>> processes) {
             if (other.equals(endingProcess)) {
                 continue;
             }
-            List<Visit> passed =
+            List<Visit> visitsBeforeEnd =
                     other.stream().filter(visit -> !visit.endsWalk()).toList();
             List<List<Address>> longer = new ArrayList<>(starts);
-            for (int count = 1; count <= passed.size(); count++) {
+            for (int count = 1; count <= visitsBeforeEnd.size(); count++) {
                 for (List<Address> start : starts) {
-                    longer.add(followedBy(start, passed.subList(0, count)));
+                    longer.add(followedBy(start, visitsBeforeEnd.subList(0, count)));
                 }
             }
             starts = longer;

@@ -32,8 +32,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the state of the pages for {@code observe}, and counters such as {@code faults} or {@code vmstat.pswpin}. These named
  * values are the call's <em>facts</em>.
  *
- * <p>{@link CaseRun} feeds it with the remarks and operations of the call's plan. A fact is reported as unknown if the
- * run has met a known difference between the model and Linux that affects it ({@link ReachedLimits}).
+ * <p>{@link CaseRun} passes it each operation that the call takes, and each {@link Remark}: a value or event that the
+ * call reports, such as its result. A fact is reported as unknown if the run has met a <em>limit</em> that affects it.
+ * A limit is a known difference between the model and Linux ({@link ReachedLimits}).
  */
 final class CallFacts {
     static final String PAGES_WRITTEN = "vmstat.pswpout";
@@ -64,7 +65,9 @@ final class CallFacts {
 
     private String result = "0";
 
-    /** How many data values the call has reported. This tells the page and granule of the next one. */
+    /**
+     * How many data values the call has reported. The page and granule of the next value are computed from this count.
+     */
     private int granulesRead;
     /** Whether the call has taken a swap fault. */
     private boolean hasSwappedIn;
@@ -94,6 +97,7 @@ final class CallFacts {
                 addFact("data", data.fact(remark.value(), va, granule), /* isInSwap= */ false);
             }
             case FAULT -> counters.merge(FAULTS, 1, Integer::sum);
+            // After an injected failure or an unmodelled step, we cannot tell how many faults Linux would take.
             case INJECTED, LACKS -> unknownCounters.add(FAULTS);
             case LIMIT -> {}
         }
@@ -114,8 +118,8 @@ final class CallFacts {
     }
 
     /**
-     * Notes that the call has returned, and decides now which counters are unknown. So a limit that only a later call
-     * meets does not affect them.
+     * Notes that the call has returned, and decides now which counters are unknown. Deciding now keeps a limit that a
+     * later call meets from affecting this call's counters.
      */
     void end(Machine m) {
         addResidency(m, /* sign= */ 1);
@@ -131,8 +135,8 @@ final class CallFacts {
     }
 
     /**
-     * Adds or subtracts the {@code smaps} sizes. Subtracted at the call's start and added at its end, they give the
-     * change.
+     * Adds or subtracts the {@code smaps} sizes. They are subtracted at the call's start and added at its end, so the
+     * counter holds the change.
      */
     private void addResidency(Machine m, int sign) {
         for (String name : askedFacts) {
@@ -168,12 +172,13 @@ final class CallFacts {
         } else if (op instanceof Cow.Reuse || op instanceof LargeReuse) {
             counters.merge(PAGES_REUSED, 1, Integer::sum);
             if (hasSwappedIn) {
-                // Linux 6.12 may take the page over in the swap fault itself.
+                // Linux 6.12 may make the page exclusive in the swap fault itself, and then counts no reuse.
                 unknownCounters.add(PAGES_REUSED);
             }
         } else if (op instanceof SwapIn.Lookup) {
             hasSwappedIn = true;
         } else if (op instanceof Storage.Map) {
+            // This access has faulted for tag storage, so its number of faults is not known.
             unknownCounters.add(FAULTS);
         }
     }

@@ -19,8 +19,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A call that is being executed on the model, one operation at a time. It holds what is left of the call's
- * {@link Plan}. The caller asks for the possible {@link #moves}, and makes one of them with {@link #make}, until the
- * call returns. Litmus tests, step files and the live web page all use this class.
+ * {@link Plan}, which lists the operations that Linux takes for the call. A <em>move</em> either takes the next
+ * operation (a <em>step</em>), or has no operation and ends the call. The caller asks for the possible {@link #moves},
+ * and makes one of them with {@link #make}, until the call returns. Litmus tests, step files and the live web page all
+ * use this class.
  */
 public final class CallInProgress {
     private final Choosing choosing;
@@ -37,7 +39,7 @@ public final class CallInProgress {
      */
     public static CallInProgress on(Bounds bounds, Call call, Choosing choosing) {
         FolioSizes sizes = new FolioSizes(bounds.order(), /* smaller= */ false, /* pmd= */ false);
-        return new CallInProgress(new CallPlans(sizes, List.of(0)).of(call), choosing);
+        return new CallInProgress(new CallPlans(sizes, /* shownGranules= */ List.of(0)).of(call), choosing);
     }
 
     /** The ways to go on from a state. There is none if the call waits, or one of its steps is not possible. */
@@ -49,7 +51,7 @@ public final class CallInProgress {
     public void make(PlanMove move, LiveRun run) {
         Op op = advance(move);
         if (op == null) {
-            // The call returns.
+            // The call returns. A large run skips the state comparison after each step, so catch up on it now.
             run.checkStateIfSkipped();
             return;
         }
@@ -63,6 +65,7 @@ public final class CallInProgress {
         run.take(op);
     }
 
+    /** Moves the plan past a move, and returns the move's operation, if any. Does not run that operation. */
     private @Nullable Op advance(PlanMove move) {
         rest = move.rest();
         Op op = move.op();
@@ -75,7 +78,8 @@ public final class CallInProgress {
     /**
      * Makes the rest of the call in a run, with nothing in between.
      *
-     * @return the move with which the call returns or leaves the model; null if it cannot go on, or the run is over
+     * @return the last move, in which the call returns or needs something that the model lacks. Null if the call cannot
+     *     go on, or the run is over
      */
     public @Nullable PlanMove finishIn(LiveRun run) {
         return finish(run.machine(), (move, before) -> {

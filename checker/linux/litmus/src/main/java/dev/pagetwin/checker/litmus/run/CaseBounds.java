@@ -47,7 +47,7 @@ final class CaseBounds {
         /** The pages that the calls map, summed over all calls. */
         int mappedPages;
 
-        /** Folios beyond those that are mapped, such as the destination of a migration. */
+        /** Folios that are needed besides the mapped pages, such as the destination of a migration. */
         int spareFolios = 1;
 
         /** The largest folio order. */
@@ -88,18 +88,18 @@ final class CaseBounds {
     private CaseBounds() {}
 
     /**
-     * The simplest machine on which the design can run the program. It has contpte (arm64's contiguous PTEs) if the
-     * program has large folios and the design allows contpte, or if the design needs it.
+     * The simplest machine on which the design can run the program. It has contpte (arm64's contiguous PTEs) in two
+     * cases: the program has large folios and the design allows contpte, or the design cannot run without it.
      */
     static Bounds fitting(Program program, Design design) throws ModelLacks {
-        Bounds plain = plain(program, design);
-        Bounds withoutContpte = design.managesTagStorage() ? withTagStorage(plain) : plain;
-        Bounds contpte = withoutContpte.withCont(CONT_PTES);
-        boolean hasLargeFolios = plain.order() > 0;
+        Bounds basic = basicBounds(program, design);
+        Bounds withoutContpte = design.managesTagStorage() ? withTagStorage(basic) : basic;
+        Bounds withContpte = withoutContpte.withCont(CONT_PTES);
+        boolean hasLargeFolios = basic.order() > 0;
         if (hasLargeFolios) {
-            return canRun(design, contpte) ? contpte : withoutContpte;
+            return canRun(design, withContpte) ? withContpte : withoutContpte;
         }
-        return canRun(design, withoutContpte) ? withoutContpte : contpte;
+        return canRun(design, withoutContpte) ? withoutContpte : withContpte;
     }
 
     private static boolean canRun(Design design, Bounds bounds) {
@@ -107,7 +107,7 @@ final class CaseBounds {
     }
 
     /** A machine without contpte and without dynamic tag storage. */
-    private static Bounds plain(Program program, Design design) throws ModelLacks {
+    private static Bounds basicBounds(Program program, Design design) throws ModelLacks {
         Demand demand = new Demand(program);
         int order = demand.order;
         int framesPerNode = framesPerNode(demand);
@@ -137,13 +137,14 @@ final class CaseBounds {
     /** The page frames that one NUMA node needs to hold all pages of the program. */
     private static int framesPerNode(Demand demand) {
         int order = demand.order;
-        // Each process may get its own copy of each page. Large folios need room for one more: such a folio stays
-        // allocated while any page of it is in use, beside the copies that have replaced its other pages.
+        // Each process may get its own copy of each page. Large folios need room for one more copy. A large folio stays
+        // allocated as long as one of its pages is in use, even if all its other pages have been copied.
         boolean hasMidSizeFolios = order != 0 && order != Bounds.MAX_ORDER;
         int copies = hasMidSizeFolios ? demand.processes + 1 : demand.processes;
-        int folios = (demand.mappedPages + (1 << order) - 1) >> order; // rounded up
+        int folioPages = 1 << order;
+        int folios = (demand.mappedPages + folioPages - 1) / folioPages; // rounded up
         // Few programs copy every page, so the cap rarely matters. A case that runs out of frames is skipped then.
-        return Math.min(Pfn.MAX / NODES, (folios * copies + demand.spareFolios) << order);
+        return Math.min(Pfn.MAX / NODES, (folios * copies + demand.spareFolios) * folioPages);
     }
 
     private static boolean usesFile(Call call) {
@@ -165,8 +166,8 @@ final class CaseBounds {
     }
 
     /**
-     * The number of extra addresses for an mremap to an overlapping range, which is made as two moves by way of a free
-     * range.
+     * The number of extra addresses that an mremap to an overlapping range needs. That call is made as two moves, first
+     * to a free range and then to the destination. The free range needs up to a folio of slack for alignment.
      */
     private static int temporaryPages(Program program, int order) {
         return program.calls().stream()
@@ -176,7 +177,10 @@ final class CaseBounds {
                 .reduce(0, Math::max);
     }
 
-    /** The kind of swap device. The swap slot cache is off, so that a freed slot is the next one to be used. */
+    /**
+     * The model's swap settings, for the test's kind of swap device. The swap slot cache is off, so that a freed slot
+     * is the next one to be used.
+     */
     private static Profile profile(Call setup, Design design) throws ModelLacks {
         boolean asynchronous = setup.is(Arg.SWAP, "loop") || setup.is(Arg.SWAP, "file");
         Profile.Device device = asynchronous ? Profile.Device.ASYNC : Profile.Device.SYNC;
@@ -191,11 +195,11 @@ final class CaseBounds {
      * Adds dynamic tag storage at the start of each node. Untagged pages are allocated there first, and so have to move
      * when a tagged page needs the block.
      */
-    private static Bounds withTagStorage(Bounds plain) throws ModelLacks {
-        int tagPages = plain.pages() / NODES;
+    private static Bounds withTagStorage(Bounds basic) throws ModelLacks {
+        int tagPages = basic.pages() / NODES;
         int framesPerNode = (1 + STORAGE_RATIO) * tagPages;
         if (NODES * framesPerNode > Pfn.MAX) {
-            throw new ModelLacks("room for the tag storage of " + plain.pages() + " pages");
+            throw new ModelLacks("room for the tag storage of " + basic.pages() + " pages");
         }
         int dataPages = framesPerNode - tagPages;
         List<Region> regions = new ArrayList<>();
@@ -203,8 +207,8 @@ final class CaseBounds {
             int firstTagPage = node * framesPerNode;
             int firstDataPage = firstTagPage + tagPages;
             regions.add(
-                    new Region(firstDataPage, dataPages, firstTagPage, tagPages, 1 << plain.order(), STORAGE_RATIO));
+                    new Region(firstDataPage, dataPages, firstTagPage, tagPages, 1 << basic.order(), STORAGE_RATIO));
         }
-        return plain.withPages(NODES * framesPerNode).withRegions(List.copyOf(regions));
+        return basic.withPages(NODES * framesPerNode).withRegions(List.copyOf(regions));
     }
 }

@@ -39,7 +39,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class CaseRun {
     /**
-     * One thread. It has to make the program's calls from the index {@code call} up to, but not including, {@code end}.
+     * One thread. It must still make the program's calls from the index {@code call} up to, but not including,
+     * {@code end}.
      */
     private static final class Task {
         int call;
@@ -68,7 +69,7 @@ final class CaseRun {
     /** Notes, over all runs of the case, which settings have had an effect. */
     private final SetupEffects effects;
     /** Answers a plan's questions about Linux's release and policy. */
-    private final ReleaseChoice choosing;
+    private final ReleaseChoice releaseChoice;
     /** The kernel settings that calls can change, such as the folio sizes. Provides the plan of each call. */
     private final GuestSettings settings;
     /** What each call has shown so far, by its index. */
@@ -80,7 +81,7 @@ final class CaseRun {
     private final SlotOrigins slotOrigins = new SlotOrigins();
     /** The limits that this run has met. */
     private final ReachedLimits limits = new ReachedLimits();
-    /** Whether an allocation has been made to fail. A run has at most one such failure. */
+    /** Whether an allocation has been made to fail. A run has at most one injected failure. */
     private boolean hasInjected;
     /** Whether the run has branched on readahead. See {@link #mergeWithEarlierRun}. */
     private boolean hadChoiceOfReadahead;
@@ -91,7 +92,7 @@ final class CaseRun {
         this.run = run;
         this.decisions = decisions;
         this.effects = effects;
-        this.choosing = new ReleaseChoice(decisions, testCase.program().setup(), limits);
+        this.releaseChoice = new ReleaseChoice(decisions, testCase.program().setup(), limits);
         this.settings = new GuestSettings(testCase.program());
         for (int call = 0; call < calls.size(); call++) {
             Set<String> shown = testCase.facts().shownBy(call, calls.get(call));
@@ -101,7 +102,7 @@ final class CaseRun {
 
     /** The release whose policy the run has followed, such as {@code 6.12}. Empty if the run never had to choose. */
     String release() {
-        return choosing.chosen();
+        return releaseChoice.chosen();
     }
 
     /** For each limit that the run has met, the names of the facts that it has made unknown. */
@@ -123,8 +124,9 @@ final class CaseRun {
     }
 
     /**
-     * Stops exploring alternatives if an earlier run has reached the same state. Most choices of readahead leave no
-     * trace once the pages are back, and without this the choices of all swap-ins would multiply.
+     * Stops exploring alternatives if an earlier run has reached the same state. Most choices of readahead make no
+     * difference once the pages are back in memory. Without this check, the number of runs would be the product of the
+     * choices of all swap-ins.
      */
     private void mergeWithEarlierRun(int nextCall) {
         if (hadChoiceOfReadahead && !run.isOver()) {
@@ -149,9 +151,10 @@ final class CaseRun {
         boolean hasStarted = false;
         while (!(first.isDone() && second.isDone()) && !run.isOver()) {
             Task other = running == first ? second : first;
-            // The moves of the running thread come first in this list, and those of the other thread after them.
+            // This list has the running thread's moves first, and then the other thread's moves.
             List<PlanMove> moves = moves(running);
             int ownMoves = moves.size();
+            // Stay with this thread only if it is in mid-call, and its single next move must not be preempted.
             boolean maySwitchThread = ownMoves != 1 || running.current == null || isPreemptible(moves.get(0));
             if (maySwitchThread) {
                 moves.addAll(moves(other));
@@ -172,9 +175,10 @@ final class CaseRun {
     }
 
     /**
-     * Whether the other thread may run before this move, in the middle of a call. It may not before an mmap or mprotect
-     * step: the call still holds {@code mmap_lock} from unmapping the range, or from the previous VMA. It need not
-     * before a plain return, whose timing changes nothing, unless the return delivers a signal.
+     * Whether the other thread may run before this move, in the middle of a call. There are two exceptions. Before an
+     * mmap or mprotect step, the call still holds {@code mmap_lock} from unmapping the range or from changing the
+     * previous VMA. Before a return without a signal, a switch is pointless, because the timing of the return changes
+     * nothing.
      */
     private static boolean isPreemptible(PlanMove move) {
         Op op = move.op();
@@ -190,19 +194,23 @@ final class CaseRun {
     private List<PlanMove> moves(Task task) {
         List<PlanMove> moves = new ArrayList<>();
         if (!task.isDone()) {
-            choosing.allowFailure(task.call == testCase.injected() && !hasInjected);
+            // Only the call with fail-nth=* may get an injected failure, and only one.
+            releaseChoice.allowFailure(task.call == testCase.injected() && !hasInjected);
             moves.addAll(callOf(task).moves(run.machine()));
         }
         return moves;
     }
 
-    /** The thread's current call, or a fresh one if that call has taken no operation yet. */
+    /** The thread's current call, or a new {@link CallInProgress} if that call has taken no operation yet. */
     private CallInProgress callOf(Task task) {
         CallInProgress current = task.current;
-        return current != null ? current : new CallInProgress(settings.plans().of(calls.get(task.call)), choosing);
+        return current != null ? current : new CallInProgress(settings.plans().of(calls.get(task.call)), releaseChoice);
     }
 
-    /** Makes a move: records its remarks, and then takes its operation or, if it has none, ends the call. */
+    /**
+     * Makes a move. It first records the move's remarks, which are reported values such as a result. It then takes the
+     * move's operation. A move without an operation ends the call.
+     */
     private void makeMove(Task task, PlanMove move) throws ModelLacks {
         CallFacts callFacts = facts.get(task.call);
         for (Remark remark : move.remarks()) {
@@ -243,13 +251,14 @@ final class CaseRun {
     /** Takes the operation of a move, and tells the trackers about it. */
     private void takeOperation(CallInProgress current, PlanMove move, Op op, CallFacts callFacts) throws ModelLacks {
         Machine before = run.machine();
-        settings.check(op, before);
+        settings.check(op, before); // throws if a setting that the model lacks would matter here
+        // Linux may read pages of different folios back as one large folio, depending on their swap slots.
         if (op instanceof SwapIn.Lookup fault
                 && slotOrigins.mayJoinFolios(fault, before, settings.plans().sizes())) {
             limits.add(PlanLimit.ORDER_OF_SLOTS);
         }
         current.make(move, run);
-        choosing.afterStep(run.machine());
+        releaseChoice.afterStep(run.machine());
         dirtyBits.afterStep(op, before, run.machine());
         boolean hasSucceeded = run.twin().result().equals(Result.OK);
         if (hasSucceeded) {
@@ -271,10 +280,10 @@ final class CaseRun {
             limits.afterMadvFree();
         }
         if (call.type() == CallType.OBSERVE && !run.isOver()) {
-            callFacts.observe(new PageFacts(run, MmId.of(call.mm()), dirtyBits, choosing));
+            callFacts.observe(new PageFacts(run, MmId.of(call.mm()), dirtyBits, releaseChoice));
         }
         callFacts.end(run.machine());
-        choosing.afterCall(/* knowsVmas= */ !vmaOrigins.hasHiddenBoundary(run.machine()));
+        releaseChoice.afterCall(/* knowsVmas= */ !vmaOrigins.hasHiddenBoundary(run.machine()));
         settings.update(call);
         effects.add(callFacts, run.machine());
     }

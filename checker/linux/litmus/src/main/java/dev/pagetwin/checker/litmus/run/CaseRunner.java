@@ -20,9 +20,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Runs one case of a litmus test on a design in every possible way, and collects the outcomes and failures. There is a
- * run ({@link CaseRun}) for each interleaving, each injected failure, each choice of readahead, and each release of
- * Linux that acts differently.
+ * Runs one case (one concrete program) of a litmus test on a design (an implementation of the model) in every possible
+ * way, and collects the outcomes and failures. There is a run ({@link CaseRun}) for each interleaving, each injected
+ * failure, each choice of readahead, and each release of Linux that acts differently.
  *
  * <p>A design's state cannot be copied, so each run starts at boot. The runs with the fewest preemptions come first.
  * When a budget of work is used up, the rest are left out, and the result says so.
@@ -31,13 +31,19 @@ public final class CaseRunner {
     /** The budget of a case: no further run starts after this many steps, each weighted by the size of the machine. */
     private static final long MOST_WORK = 30_000_000;
 
-    /** The runs that a case gets whatever they cost. A case with a THP would otherwise get only one or two. */
+    /**
+     * The number of runs that a case gets even if its budget is used up. A case with a THP would otherwise get only one
+     * or two.
+     */
     private static final int LEAST_RUNS = 16;
 
     /** What a step costs on the smallest machine. */
     private static final int BASE_WORK = 100;
 
-    /** On a larger machine, such as one for a THP, the whole states are compared only after each call. */
+    /**
+     * The size of the largest machine whose whole state is compared with the specification after every step. A larger
+     * machine, as for a THP, is compared only after each call.
+     */
     private static final int MOST_ENTRIES_COMPARED = 1000;
 
     private static final int MOST_STEPS = 200_000;
@@ -55,7 +61,7 @@ public final class CaseRunner {
         }
 
         void addOutcome(Answer outcome, SizedRun steps, CaseRun run) {
-            outcomes.merge(outcome, new CaseResult.Runs(1, steps, run.release()), CaseResult.Runs::plus);
+            outcomes.merge(outcome, new CaseResult.Runs(/* count= */ 1, steps, run.release()), CaseResult.Runs::plus);
             run.limits()
                     .forEach((limit, facts) -> limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>())
                             .addAll(facts));
@@ -92,7 +98,8 @@ public final class CaseRunner {
     }
 
     /**
-     * The steps of one run of a case: one that fails if there is any, else one that meets the test's assumptions.
+     * Returns the steps of one run of a case. It picks a failing run if there is one, and otherwise a run that meets
+     * the test's {@code assume} lines.
      *
      * @throws Unsupported if the model lacks something of the case, or the assumptions leave no run
      */
@@ -128,12 +135,12 @@ public final class CaseRunner {
             try {
                 outcome = caseRun.makeCalls();
                 stepsOfCalls = List.copyOf(run.ops());
-                end(run);
+                cleanUp(run);
             } catch (ModelLacks lack) {
                 if (findings.failures.isEmpty()) {
                     throw lack;
                 }
-                // A SKIP would hide the failures of earlier runs.
+                // Throwing would report the case as skipped, and hide the failures of earlier runs. Just stop.
                 break;
             }
             Divergence divergence = run.divergence();
@@ -158,6 +165,7 @@ public final class CaseRunner {
 
     private LiveRun boot(Bounds bounds) throws NotApplicable {
         LiveRun run = LiveRun.boot(bounds, design, compare).withShortcuts().limitedTo(MOST_STEPS);
+        // No run reaches MOST_STEPS steps, so that interval turns the comparison after each step off.
         return ModelSize.entries(bounds) > MOST_ENTRIES_COMPARED ? run.compareEvery(MOST_STEPS) : run;
     }
 
@@ -165,7 +173,7 @@ public final class CaseRunner {
      * Runs the cleanup steps, in which the design is checked once more. Throws if the run was cut off at
      * {@link #MOST_STEPS}.
      */
-    private static void end(LiveRun run) throws ModelLacks {
+    private static void cleanUp(LiveRun run) throws ModelLacks {
         Cleanup.end(run);
         if (run.isOver() && !run.hasFailed()) {
             throw new ModelLacks("runs of more than " + MOST_STEPS + " steps");

@@ -17,8 +17,8 @@ import java.util.Set;
  *
  * <p>A test can write any byte to any granule. A page of the model holds just one of 16 values
  * ({@link CallPlans#dataValue}), so the translation loses information. This class looks at all writes of the program.
- * If only one written byte has the model's value and can have reached the address, that is the answer. Otherwise the
- * data is reported as unknown.
+ * It finds the written bytes that map to the model's value and that can have reached the address. If there is exactly
+ * one, that byte is the answer. Otherwise the data is reported as unknown.
  */
 final class DataValues {
     /** The granules from {@code first} up to, but not including, {@code end}. */
@@ -47,29 +47,33 @@ final class DataValues {
                 .anyMatch(call ->
                         call.type().takes(Arg.DATA) && call.is(Arg.VARY, "by-granule") && call.has(Arg.GRANULES));
         usesFile = program.uses(Arg.MAP);
-        // In a race, a store that follows an mremap in the file may run before it. A second pass covers that.
+        // In a race, a store that the test lists after an mremap may run before that mremap. The second pass moves its
+        // bytes too.
         int passes = program.uses(Arg.RACE) ? 2 : 1;
         for (int pass = 0; pass < passes; pass++) {
             for (Call call : program.calls()) {
-                for (int i = 0; call.type().takes(Arg.DATA) && i < call.len(); i++) {
+                int pagesWritten = call.type().takes(Arg.DATA) ? call.len() : 0;
+                for (int i = 0; i < pagesWritten; i++) {
                     int written = call.written(i, call.get(Arg.GRANULE));
                     bytes.add(written);
                     bytesAt(bytesByAddress, call.va() + i).add(written);
                     int firstGranule = call.get(Arg.GRANULE);
                     granuleRanges.add(new GranuleRange(firstGranule, firstGranule + call.get(Arg.GRANULES)));
                 }
-                for (int i = 0; call.type() == CallType.MREMAP && i < call.len(); i++) {
+                int pagesMoved = call.type() == CallType.MREMAP ? call.len() : 0;
+                for (int i = 0; i < pagesMoved; i++) {
                     bytesAt(bytesByAddress, call.get(Arg.TO) + i).addAll(bytesAt(bytesByAddress, call.va() + i));
                 }
             }
         }
-        // The kernel also looks at data, to find zero-filled and equal pages. One value for a page must suffice for
-        // that.
+        // The kernel also looks at data, to find zero-filled and equal pages. Skip the test if the model's single value
+        // per page could give another answer than the real bytes.
         boolean hasUnevenPages = variesByGranule || granuleRanges.size() > 1;
         boolean usesKsm = program.calls().stream().anyMatch(call -> call.type() == CallType.KSM);
         if (hasUnevenPages && (usesKsm || bytes.contains(0))) {
             throw new ModelLacks("different data in the granules of a page");
         }
+        // Two different bytes with the same model value would make KSM merge pages that differ.
         if (usesKsm && bytes.stream().map(CallPlans::dataValue).distinct().count() < bytes.size()) {
             throw new ModelLacks("ksm with data above " + (CallPlans.DATA_VALUES - 1));
         }
@@ -88,6 +92,7 @@ final class DataValues {
         if (value.equals(Answer.NOTHING)) {
             return value;
         }
+        // Only the byte 0 has the model value 0. A granule that no call writes is 0 too.
         if (value.equals("0") || granuleRanges.stream().noneMatch(range -> range.contains(granule))) {
             return "0";
         }

@@ -18,8 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class Decisions {
     /**
-     * A run that repeats its parent up to one decision, takes another option there, and option 0 at each later
-     * decision.
+     * A run that is still to be made. It repeats its parent's decisions up to one point, and takes a different option
+     * there. At each later decision it takes option 0.
      *
      * @param decision the index of that decision in the run
      * @param preemptions how many of the run's options preempt a thread
@@ -27,12 +27,15 @@ final class Decisions {
      */
     private record Branch(@Nullable Branch parent, int decision, int option, int preemptions, long serial) {}
 
-    private static final Branch ROOT = new Branch(null, -1, 0, 0, 0);
+    private static final Branch ROOT = new Branch(/* parent= */ null, /* decision= */ -1, /* option= */ 0, /* preemptions= */ 0, /* serial= */ 0);
 
     private final Queue<Branch> pending =
             new PriorityQueue<>(Comparator.comparingInt(Branch::preemptions).thenComparingLong(Branch::serial));
 
-    /** The options that the current run has to take, by the index of the decision. At all others it takes option 0. */
+    /**
+     * The options that the current run has to take, by the index of the decision. At all other decisions it takes
+     * option 0.
+     */
     private final Map<Integer, Integer> replayedOptions = new HashMap<>();
 
     private Branch current = ROOT;
@@ -66,11 +69,13 @@ final class Decisions {
     /**
      * Makes the run's next decision, and returns the option to take, from 0.
      *
-     * @param firstPreempting the options from this one on preempt a thread
+     * @param firstPreempting the number of the first option that preempts a thread; all higher options do so too
      */
     int choose(int options, int firstPreempting) {
         int decision = nextDecision++;
-        for (int option = 1; queuesAlternatives && decision > current.decision() && option < options; option++) {
+        // The alternatives of a decision that is only being replayed were queued by an earlier run.
+        boolean queuesHere = queuesAlternatives && decision > current.decision();
+        for (int option = 1; queuesHere && option < options; option++) {
             int preemptions = current.preemptions() + (option < firstPreempting ? 0 : 1);
             pending.add(new Branch(current, decision, option, preemptions, ++branchCount));
         }
@@ -78,14 +83,16 @@ final class Decisions {
     }
 
     /**
-     * Notes a state that decides all that follows in a run. Returns whether an earlier run has come to it by other
-     * decisions, and so has the same continuations.
+     * Records a state, which must determine the rest of the run. Returns whether an earlier run has reached the same
+     * state by other decisions. If so, that run has queued all continuations already.
      */
     boolean revisits(Object state) {
-        return !states.add(state) && nextDecision > current.decision();
+        boolean wasSeenBefore = !states.add(state);
+        boolean isPastReplay = nextDecision > current.decision();
+        return wasSeenBefore && isPastReplay;
     }
 
-    /** Lets the current run take the first option from now on, and makes no runs for the others. */
+    /** Lets the current run take the first option from now on, and queues no runs for the other options. */
     void stopBranching() {
         queuesAlternatives = false;
     }

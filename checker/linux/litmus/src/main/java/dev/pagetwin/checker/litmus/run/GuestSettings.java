@@ -32,21 +32,25 @@ import java.util.stream.IntStream;
  * enabled folio sizes, the swap device, and madvise flags such as {@code MADV_HUGEPAGE}. "Guest" is the VM in which the
  * same test runs on a real kernel.
  *
- * <p>The run goes on as long as such a setting makes no difference. Once it would, {@link #check} ends the case with
- * SKIP.
+ * <p>The run goes on as long as these settings make no difference. When one of them would matter, {@link #check} ends
+ * the case with SKIP.
  */
 final class GuestSettings {
-    /** The slots of the guest's swap file. */
+    /** The number of slots in the guest's swap file. */
     private static final int FILE_SLOTS = 255;
 
-    /** The slots of the guest's ordinary swap devices. */
+    /** The number of slots in the guest's ordinary swap devices. */
     private static final int DEVICE_SLOTS = 4095;
 
     private final Call setup;
+    /** Makes the plan of each call (the operations that Linux takes for it), with the current folio sizes. */
     private CallPlans plans;
     private int swapDevice;
+    /** Whether large folios are enabled for shmem. */
     private boolean largeShmem;
+    /** Whether the test has used {@code MADV_NOHUGEPAGE} so far. */
     private boolean noHugePages;
+    /** Whether the test has used {@code MADV_HUGEPAGE} so far. */
     private boolean wantsHugePages;
 
     /**
@@ -55,7 +59,7 @@ final class GuestSettings {
      */
     private final Set<Integer> adviceEnds = new HashSet<>();
 
-    /** Whether an mremap has come after such advice, so that {@link #adviceEnds} may be out of date. */
+    /** Whether an mremap has come after one of these madvise calls, so that {@link #adviceEnds} may be out of date. */
     private boolean hasMovedAdvice;
 
     GuestSettings(Program program) {
@@ -106,7 +110,7 @@ final class GuestSettings {
             throw new ModelLacks("a change of the swap device; write swapoff swap=" + setup.word(Arg.SWAP));
         }
         boolean fillsHole = op instanceof Fault || op instanceof ZeroPage.Fault || op instanceof Large.Fault;
-        boolean hasRoomForThp = m.bounds().vas() >= 1 << Bounds.MAX_ORDER;
+        boolean hasRoomForThp = m.bounds().vas() >= (1 << Bounds.MAX_ORDER);
         if (fillsHole && wantsHugePages && hasRoomForThp && !plans.sizes().pmd()) {
             throw new ModelLacks("THPs by madvise.hugepage; write setup order=pmd");
         }
@@ -135,12 +139,13 @@ final class GuestSettings {
             va = fault.va();
             pages = 1 << fault.order();
         } else if (op instanceof LargeSwapIn.Read read) {
+            // The address of the swap fault in progress.
             va = m.call(read.mm(), SwappingIn.class).va();
             pages = 1 << read.order();
         } else {
             va = op instanceof Pmd.Fault fault ? fault.va() : ((Collapse) op).va();
         }
-        int first = va.index() / pages * pages;
+        int first = va.index() / pages * pages; // rounded down to the folio's start
         return IntStream.range(first + 1, first + pages).anyMatch(adviceEnds::contains);
     }
 }

@@ -20,8 +20,9 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Computes what the call {@code observe} reports about a page on the model. On a real kernel the same facts come from
- * the PTE, from pagemap and from {@code /proc/kpageflags}.
+ * Computes what the call {@code observe} reports about a page on the model. These are <em>facts</em>: named values such
+ * as {@code dirty=yes}. On a real kernel the same facts come from the PTE, from pagemap and from
+ * {@code /proc/kpageflags}.
  *
  * <p>The bits of a PTE are read from the design's own page tables, and all else from the specification's state. A fact
  * that the model cannot tell is left out, and so is unknown. That applies to {@code young}, since the model's fork and
@@ -35,7 +36,7 @@ final class PageFacts {
     /** The model lacks every call and setting that would make one of these facts true. */
     private static final List<String> ALWAYS_FALSE = List.of("guard", "uffd-wp", "soft-dirty", "huge", "hwpoison");
 
-    private static final List<String> FRAME_FLAGS = List.of(
+    private static final List<String> PAGE_FLAGS = List.of(
             "locked",
             "dirty",
             "writeback",
@@ -76,6 +77,7 @@ final class PageFacts {
         Offset offset = m.offset(mm, va);
         Pfn page = m.mm(mm).page(va);
         SlotId slot = pte instanceof Pte.Swap entry ? entry.slot() : null;
+        // Find the page and the swap slot behind the address. For unmapped shmem, the page cache has them.
         if (pte == null && offset != null) {
             page = m.file().resident(offset);
             slot = m.file().swapped(offset);
@@ -87,9 +89,9 @@ final class PageFacts {
         }
         addPte(facts, va, pte);
         if (page == null) {
-            addNoFrame(facts, pte instanceof Pte.Zero);
+            addNoPhysicalPage(facts, /* zeroPage= */ pte instanceof Pte.Zero);
         } else {
-            addFrame(facts, page, offset == null);
+            addPhysicalPage(facts, page, /* isPrivate= */ offset == null);
         }
         facts.put(Answer.SAVED_TAGS, flag(slot != null && m.tagStore().saved().has(slot)));
         facts.put(Answer.SWAP_COUNT, Integer.toString(slot == null ? 0 : m.users(slot)));
@@ -104,8 +106,9 @@ final class PageFacts {
     private void addPte(Map<String, String> facts, Va va, @Nullable Pte pte) {
         boolean present = pte instanceof Pte.Mapped;
         long encoded = present ? encodedPtes.getOrDefault(mm + " " + va, 0L) : 0;
-        PTE_BITS.forEach((name, bit) -> facts.put(name, flag((encoded >> bit & 1) != 0)));
-        facts.put("non-present", flag(pte != null && (encoded & 1) == 0));
+        PTE_BITS.forEach((name, bit) -> facts.put(name, flag(hasBit(encoded, bit))));
+        boolean isValid = hasBit(encoded, /* bit= */ 0);
+        facts.put("non-present", flag(pte != null && !isValid));
         facts.put("block", flag(present && m.mm(mm).pmdMapped(va)));
         facts.put("present", flag(present));
         facts.put("swapped", flag(pte != null && !present));
@@ -115,30 +118,32 @@ final class PageFacts {
         if (!present) {
             facts.put("young", Answer.NO);
         } else if (dirtyBits.lacksSoftwareBit(m, mm, va)) {
+            // In Linux, only the hardware has dirtied this PTE. The hardware does not set the software dirty bit.
             facts.put("sw-dirty", Answer.NO);
         }
     }
 
     /** The exclusive bit of pagemap. Linux 7.3 gives every page of a PMD mapping the bit of the first page. */
     private boolean seemsExclusive(Va va, Pfn page) {
-        boolean ofPage = m.mappings(page) == 1;
-        boolean ofHead = m.mm(mm).pmdMapped(va) ? m.mappings(m.head(page)) == 1 : ofPage;
-        return ofPage != ofHead && choosing.isRecent() ? ofHead : ofPage;
+        boolean pageIsExclusive = m.mappings(page) == 1;
+        boolean headIsExclusive = m.mm(mm).pmdMapped(va) ? m.mappings(m.head(page)) == 1 : pageIsExclusive;
+        // isRecent() forces the run to pick a release, so ask it only if the answer matters.
+        return pageIsExclusive != headIsExclusive && choosing.isRecent() ? headIsExclusive : pageIsExclusive;
     }
 
     /** The facts of an address that has no page frame of its own: it is empty, in swap, or maps the zero page. */
-    private static void addNoFrame(Map<String, String> facts, boolean zeroPage) {
-        FRAME_FLAGS.forEach(name -> facts.put(name, Answer.NO));
+    private static void addNoPhysicalPage(Map<String, String> facts, boolean zeroPage) {
+        PAGE_FLAGS.forEach(name -> facts.put(name, Answer.NO));
         facts.put("resident", flag(zeroPage));
         facts.put("mapcount", "0");
         facts.put("node", Answer.NOTHING);
         facts.put(Answer.ORDER, zeroPage ? "0" : Answer.NOTHING);
         if (zeroPage) {
-            facts.remove("mte-tagged");
+            facts.remove("mte-tagged"); // unknown for the zero page
         }
     }
 
-    private void addFrame(Map<String, String> facts, Pfn page, boolean isPrivate) {
+    private void addPhysicalPage(Map<String, String> facts, Pfn page, boolean isPrivate) {
         Folio folio = m.folio(page);
         facts.put("locked", flag(folio.locked()));
         facts.put("dirty", flag(folio.dirty()));
@@ -154,7 +159,8 @@ final class PageFacts {
         facts.put("mapcount", Integer.toString(m.mappings(page)));
         facts.put("node", Integer.toString(Allocation.nodeOf(m, page)));
         facts.put(Answer.ORDER, Integer.toString(folio.order()));
-        // A folio in the swap cache is anonymous once it has been mapped, which the model does not remember.
+        // For an unmapped private page, "anon" stays unknown. A folio in the swap cache is anonymous only if it was
+        // mapped before, and the model does not remember that.
         if (!isPrivate || m.mappings(page) > 0) {
             facts.put("anon", flag(isPrivate));
         }
@@ -164,6 +170,10 @@ final class PageFacts {
         }
     }
 
+    private static boolean hasBit(long word, int bit) {
+        return ((word >> bit) & 1) != 0;
+    }
+    
     private static String flag(boolean value) {
         return value ? Answer.YES : Answer.NO;
     }

@@ -17,12 +17,12 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The {@link Choosing} of one run of a litmus test: it answers a plan's questions with the default policy of Linux 6.12
- * or 7.3.
+ * The {@link Choosing} of one run of a litmus test: it tells the plan of each call (the operations that Linux takes for
+ * it) how Linux 6.12 or 7.3 behaves by default.
  *
  * <p>The release is chosen lazily, at the first point where the two differ. That choice goes through {@link Decisions},
- * which schedules another run for the other release. Most cases never come to such a point, and need only one run. This
- * class also remembers the bits of history that plans ask for, and that the machine does not keep.
+ * which schedules another run for the other release. In most tests the two releases never differ, so they need only one
+ * run. This class also remembers the bits of history that plans ask for, and that the machine does not keep.
  */
 final class ReleaseChoice implements Choosing {
     static final List<LinuxRelease> RELEASES = List.of(LinuxRelease.LINUX_6_12, LinuxRelease.LINUX_7_3);
@@ -30,16 +30,20 @@ final class ReleaseChoice implements Choosing {
     private final Decisions decisions;
     private final Call setup;
     private final ReachedLimits limits;
-    private @Nullable LinuxRelease chosen;
+    private @Nullable LinuxRelease chosenRelease;
     private boolean injectsFailure;
     private boolean hasAllocatedPages;
 
     /** The large folios that three processes have mapped at once. */
     private final Set<Pfn> mappedByThree = new HashSet<>();
 
-    /** The option that each hidden choice of the current call has taken. */
+    /**
+     * The option that each hidden choice of the current call has taken, by the choice's key. A <em>hidden choice</em>
+     * is a decision that Linux makes by state that the model lacks, such as the order of an rmap walk.
+     */
     private final Map<Object, Integer> hiddenChoices = new HashMap<>();
 
+    /** See {@link #afterCall}. */
     private boolean knowsVmas = true;
 
     ReleaseChoice(Decisions decisions, Call setup, ReachedLimits limits) {
@@ -55,7 +59,7 @@ final class ReleaseChoice implements Choosing {
 
     /** The {@link #number} of the run's release; empty if both have acted alike so far. */
     String chosen() {
-        return chosen == null ? "" : number(chosen);
+        return chosenRelease == null ? "" : number(chosenRelease);
     }
 
     void allowFailure(boolean allowed) {
@@ -65,8 +69,8 @@ final class ReleaseChoice implements Choosing {
     /**
      * Forgets the hidden choices of a call that has returned.
      *
-     * @param knowsVmas false if Linux may keep VMAs apart that the model takes for one. Hidden choices with equal keys
-     *     may then be decided differently
+     * @param knowsVmas false if Linux may keep VMAs apart that the model treats as a single VMA. Hidden choices with
+     *     equal keys may then be decided differently
      */
     void afterCall(boolean knowsVmas) {
         this.knowsVmas = knowsVmas;
@@ -78,7 +82,7 @@ final class ReleaseChoice implements Choosing {
         if (options.size() < 2 || !knowsVmas) {
             return options;
         }
-        int option = hiddenChoices.computeIfAbsent(state, first -> decisions.choose(options.size(), options.size()));
+        int option = hiddenChoices.computeIfAbsent(state, unused -> chooseWithoutPreemption(options.size()));
         return List.of(options.get(option));
     }
 
@@ -90,7 +94,7 @@ final class ReleaseChoice implements Choosing {
     /** Updates the history from the state after a step. */
     void afterStep(Machine m) {
         hasAllocatedPages |= !m.folios().isEmpty();
-        mappedByThree.removeIf(m::free);
+        mappedByThree.removeIf(m::free); // forget the folios that are free again
         if (m.bounds().order() > 0 && m.mms().keys().size() > 2) {
             for (Pfn head : m.folios().keys()) {
                 if (m.folio(head).large() && !mappedByThree.contains(head) && processesMapping(m, head) > 2) {
@@ -117,11 +121,17 @@ final class ReleaseChoice implements Choosing {
         return hasAllocatedPages;
     }
 
+    /** Makes a decision among options of which none preempts a thread. */
+    private int chooseWithoutPreemption(int options) {
+        return decisions.choose(options, /* firstPreempting= */ options);
+    }
+    
+    /** The run's release. The first call chooses it. */
     private LinuxRelease release() {
-        if (chosen == null) {
-            chosen = RELEASES.get(decisions.choose(RELEASES.size(), RELEASES.size()));
+        if (chosenRelease == null) {
+            chosenRelease = RELEASES.get(chooseWithoutPreemption(RELEASES.size()));
         }
-        return chosen;
+        return chosenRelease;
     }
 
     /** If both releases have the operation, no release needs to be chosen. */

@@ -20,7 +20,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Linux merges two VMAs only if they share an {@code anon_vma} and their {@code vm_pgoff} is consecutive
  * ({@code can_vma_merge_after}). The model has neither, so this class tracks both for each page as its {@link Origin},
- * through mmap, mremap and fork. It errs towards a boundary: Linux also merges a VMA that has had no fault yet.
+ * through mmap, mremap and fork. It may report a boundary where Linux has none, because Linux also merges a VMA that
+ * has had no fault yet.
  */
 final class VmaOrigins {
     private record Address(MmId mm, int va) {}
@@ -34,10 +35,12 @@ final class VmaOrigins {
      */
     private record Origin(int anonVma, int shift, boolean isInherited) {}
 
-    /** The entry of an unmapped page stays until the page is mapped again. */
+    /**
+     * The origin of each page. The entry of an unmapped page is stale, and is replaced when the page is mapped again.
+     */
     private final Map<Address, Origin> origins = new HashMap<>();
 
-    private int anonVmas;
+    private int lastAnonVma;
 
     /** Follows a step that has succeeded. */
     void afterStep(Op op, Machine before) throws ModelLacks {
@@ -77,14 +80,15 @@ final class VmaOrigins {
         return false;
     }
 
-    /** Whether there is a hidden boundary between this page and the one before it. */
+    /** Whether there is a hidden boundary between this page and the previous page. */
     private boolean isBoundary(Machine m, MmId mm, int va) {
-        Vma vma = anonymous(m, mm, va);
+        Vma vma = anonymousVmaAt(m, mm, va);
         return vma != null
-                && Objects.equals(vma, anonymous(m, mm, va - 1))
+                && Objects.equals(vma, anonymousVmaAt(m, mm, va - 1))
                 && !Objects.equals(origin(mm, va), origin(mm, va - 1));
     }
 
+    /** A new VMA takes the origin of its left or right neighbour if it can, and otherwise gets a new origin. */
     private void map(Mmap mmap, Machine before) {
         int first = mmap.va().index();
         Origin origin = originSharedWith(mmap, before, first - 1);
@@ -92,7 +96,7 @@ final class VmaOrigins {
             origin = originSharedWith(mmap, before, first + mmap.len());
         }
         if (origin == null) {
-            origin = new Origin(++anonVmas, 0, /* isInherited= */ false);
+            origin = new Origin(++lastAnonVma, /* shift= */ 0, /* isInherited= */ false);
         }
         for (int va = first; va < first + mmap.len(); va++) {
             origins.put(new Address(mmap.mm(), va), origin);
@@ -100,17 +104,18 @@ final class VmaOrigins {
     }
 
     /**
-     * The origin of a neighbour, if the new VMA gets it too. Only their protections may differ
-     * ({@code find_mergeable_anon_vma}).
+     * Returns the origin of a neighbouring page if the new VMA shares it, or else null. For that, the two VMAs may
+     * differ only in their protection ({@code find_mergeable_anon_vma}).
      */
     private @Nullable Origin originSharedWith(Mmap mmap, Machine m, int neighbour) {
-        Vma vma = anonymous(m, mmap.mm(), neighbour);
+        Vma vma = anonymousVmaAt(m, mmap.mm(), neighbour);
         Origin origin = origin(mmap.mm(), neighbour);
         boolean isCompatible = vma != null && vma.equals(new Vma(vma.prot(), mmap.mte()));
         return isCompatible && origin != null && origin.shift == 0 && !origin.isInherited ? origin : null;
     }
 
     private void move(Mremap mremap, Machine before) throws ModelLacks {
+        // len() is the old length and size() the new length. to() is null if the range stays in place.
         int from = mremap.va().index();
         for (int va = from + 1; va < from + Math.min(mremap.len(), mremap.size()); va++) {
             if (isBoundary(before, mremap.mm(), va)) {
@@ -133,14 +138,15 @@ final class VmaOrigins {
     private void inherit(Fork fork, Machine before) {
         for (Va page : before.mm(fork.mm()).vmas().keys()) {
             int va = page.index();
-            Vma vma = anonymous(before, fork.mm(), va);
+            Vma vma = anonymousVmaAt(before, fork.mm(), va);
             if (vma == null) {
                 continue;
             }
-            if (!Objects.equals(vma, anonymous(before, fork.mm(), va - 1)) || isBoundary(before, fork.mm(), va)) {
-                anonVmas++;
+            boolean startsVma = !Objects.equals(vma, anonymousVmaAt(before, fork.mm(), va - 1)) || isBoundary(before, fork.mm(), va);
+            if (startsVma) {
+                lastAnonVma++;
             }
-            origins.put(new Address(fork.child(), va), new Origin(anonVmas, 0, /* isInherited= */ true));
+            origins.put(new Address(fork.child(), va), new Origin(lastAnonVma, /* shift= */ 0, /* isInherited= */ true));
         }
     }
 
@@ -149,7 +155,7 @@ final class VmaOrigins {
     }
 
     /** The attributes of an anonymous page; null for a shared page, a hole, or an address out of range. */
-    private static @Nullable Vma anonymous(Machine m, MmId mm, int va) {
+    private static @Nullable Vma anonymousVmaAt(Machine m, MmId mm, int va) {
         Vma vma = va < 0 || va >= m.bounds().vas() ? null : m.mm(mm).vmas().get(Va.of(va));
         return vma == null || vma.shared() ? null : vma;
     }

@@ -43,13 +43,13 @@ public final class Call {
         String[] words = text.strip().split("\\s+");
         CallType type = CallType.named(words[0]);
         List<String> names = type.args().stream().map(Arg::text).toList();
-        Set<String> unused = new LinkedHashSet<>(names);
+        Set<String> namesNotYetGiven = new LinkedHashSet<>(names);
         Call call = of(type);
         for (String word : List.of(words).subList(1, words.length)) {
             String[] pair = word.split("=", 2);
-            if (pair.length < 2 || !unused.remove(pair[0])) {
+            if (pair.length < 2 || !namesNotYetGiven.remove(pair[0])) {
                 throw new IllegalArgumentException(
-                        "found " + word + ", expected one of " + String.join("=, ", unused) + "=");
+                        "found " + word + ", expected one of " + String.join("=, ", namesNotYetGiven) + "=");
             }
             call = call.with(type.args().get(names.indexOf(pair[0])), pair[1]);
         }
@@ -111,7 +111,7 @@ public final class Call {
         return has(Arg.VA_TAG) || has(Arg.TO_TAG);
     }
 
-    /** The rule of the call's type, unless the call is expected to fail with an error. */
+    /** The rule that specifies this call. A call that is expected to fail has the common rule for errors. */
     Rule rule() {
         return has(Arg.ERROR) ? Errors.RULE : type.rule();
     }
@@ -135,8 +135,9 @@ public final class Call {
     public int written(int i, int granule) {
         boolean tags = type.takes(Arg.TAG);
         int first = get(tags ? Arg.TAG : Arg.DATA) + (has(Arg.VARY) ? i : 0);
-        // The quotient keeps the tags of a page from repeating every 16 granules.
+        // Adding granule / 16 keeps the tags of a page from repeating every 16 granules.
         int step = is(Arg.VARY, "by-granule") ? granule + granule / Content.TAGS : 0;
+        // TORN is the first byte value that a test cannot write: it stands for mixed bytes.
         return (first + step) % (tags ? Content.TAGS : Content.TORN);
     }
 
@@ -145,7 +146,10 @@ public final class Call {
         return new Range(mm(), va(), len());
     }
 
-    /** How many pages the test range and the file must have. The length of a reclaim is an amount, and needs none. */
+    /**
+     * How many pages the test range and the file must have. For {@code reclaim}, {@code len=} is an amount of memory
+     * and not a range, so it does not count.
+     */
     public int pagesNeeded() {
         if (type == CallType.RECLAIM) {
             return 1;

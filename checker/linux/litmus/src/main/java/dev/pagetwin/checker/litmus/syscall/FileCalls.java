@@ -11,7 +11,9 @@ import java.util.function.UnaryOperator;
 
 /**
  * The {@link Rule}s of the calls on the one file that a test program has: read, write, hole punching and truncation.
- * Dropping a page resets its data and its tags. Writing or zeroing bytes leaves the tags alone.
+ * {@code Rule.changing(precondition, effect)} specifies a call that changes memory, and
+ * {@code Rule.observing(precondition, judge)} a call whose result is checked. {@code limitedTo} excludes calls that we
+ * cannot predict. Dropping a page resets its data and its tags. Writing or zeroing bytes leaves the tags alone.
  */
 final class FileCalls {
     /**
@@ -52,15 +54,20 @@ final class FileCalls {
     static final Rule WRITE = Rule.observing(
                     Rule::notHugetlb,
                     (memory, call, seen) -> succeeded(call, seen)
-                            ? memory.writeFile(call.get(Arg.OFF), 1, Writes.change(call, 0))
+                            ? memory.writeFile(call.get(Arg.OFF), /* len= */ 1, Writes.change(call, /* i= */ 0))
                             : memory)
             .limitedTo(FileCalls::ioIsPossible);
 
     private FileCalls() {}
 
-    /** Only a file on disk supports unbuffered I/O. A direct write that fails may have reached the disk. */
+    /**
+     * Only a file on disk supports unbuffered I/O. Unbuffered I/O is not combined with injected failures, since a
+     * direct write that fails may still have reached the disk.
+     */
     private static boolean ioIsPossible(Memory memory, Call call) {
-        return !call.has(Arg.IO) || memory.setup().has(Arg.FILE) && Rule.noInjection(memory, call);
+        boolean isBuffered = !call.has(Arg.IO);
+        boolean isOnDisk = memory.setup().has(Arg.FILE);
+        return isBuffered || (isOnDisk && Rule.noInjection(memory, call));
     }
 
     /**
@@ -78,7 +85,7 @@ final class FileCalls {
         return dropPages(memory, offset + 1, len - 1, changeMapping)
                 .writeFile(
                         offset,
-                        1,
+                        /* len= */ 1,
                         content -> content.with(Field.DATA, granule, Content.GRANULES - granule, unused -> 0));
     }
 
@@ -87,12 +94,14 @@ final class FileCalls {
     }
 
     /**
-     * A mapped page after a hole was punched under it. In shmem a private copy survives, and a page that may be no real
-     * copy may be zapped. hugetlbfs may drop any copy, if it gets the VMA's lock ({@code hugetlb_vmdelete_list}).
+     * Returns a mapped page as it is after a hole was punched under it. In shmem, a private copy survives. If the page
+     * may still be the file's page, or holds only zeros, it may have been zapped, so both results stay possible.
+     * hugetlbfs may drop even a private copy, if it gets the VMA's lock ({@code hugetlb_vmdelete_list}).
      */
     private static Page afterPunch(Memory memory, Page page) {
-        boolean copied = !Sets.any(page.values(), value -> value.anon() == null || Content.ZERO.equals(value.anon()));
-        boolean survives = copied && !memory.hugetlb();
+        boolean isCertainlyCopy = !Sets.any(page.values(), value -> value.anon() == null || Content.ZERO.equals(value.anon()));
+        boolean survives = isCertainlyCopy && !memory.hugetlb();
+        // page.or(values) adds to the values that the page may have.
         Page after = survives ? page : page.or(page.zapped().values());
         return after.with(Flag.PINNED, false);
     }
@@ -119,11 +128,12 @@ final class FileCalls {
             return memory;
         }
         int offset = call.get(Arg.OFF);
-        Set<Content> matching = Reads.matching(
+        Set<Content> matching = Reads.requireMatching(
                 memory.file(offset), call, 0, Field.DATA, seen.pages().get(0).content());
-        return memory.withFile(offset, 1, old -> matching);
+        return memory.withFile(offset, /* len= */ 1, old -> matching);
     }
 
+    /** Whether the access has succeeded. Throws if it has failed although it was not allowed to. */
     private static boolean succeeded(Call call, Observation seen) throws Violation {
         Fault fault = seen.pages().get(0).fault();
         if (fault != Fault.NONE && !seen.mayFail()) {

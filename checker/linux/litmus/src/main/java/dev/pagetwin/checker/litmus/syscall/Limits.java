@@ -14,8 +14,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link Rule#limit}.
  *
  * <p>A call is <em>defined</em> if the specification says what it does in the current state. An <em>unchecked</em>
- * program may also make most undefined calls. A <em>step</em> is one call together with those that race with it in a
- * second thread. A call is <em>killed</em> if its process gets SIGKILL during it.
+ * program may also make most undefined calls. A <em>step</em> is one call together with any calls that race with it in
+ * a second thread. A call is <em>killed</em> if its process gets SIGKILL during it.
  */
 public final class Limits {
     /** The most pages of a test range at address 0. With 64K pages, more would reach the executor's own code. */
@@ -39,7 +39,7 @@ public final class Limits {
             MTE_REFUSAL,
             HIBERNATE);
 
-    /** Calls besides {@link #UNDISTURBED} that even an unchecked program makes only where they are defined. */
+    /** Further calls that are made only where they are defined, even in an unchecked program. */
     private static final Set<CallType> ALWAYS_CHECKED = EnumSet.of(SETUP, DMA, FORK, SPLIT);
 
     /** Calls besides {@link #UNDISTURBED} that are never raced. */
@@ -147,6 +147,7 @@ public final class Limits {
         if (call.has(Arg.TO_TAG) && !call.type().takes(Arg.TO)) {
             return false;
         }
+        // A wide mapping is 4 GiB long. It does not fit at address 0, and is too large to populate.
         if (call.has(Arg.WIDE) && (memory.setup().has(Arg.LOW) || call.has(Arg.POPULATE))) {
             return false;
         }
@@ -175,8 +176,8 @@ public final class Limits {
         }
         if (step.race() || first.has(Arg.KILL)) {
             for (Call call : step.calls()) {
-                // The executor has one address tag for all threads, and a racing call could remove the reason for an
-                // error.
+                // A tagged address is not possible here, because the executor has one address tag for all threads. An
+                // expected error is not possible either, because a racing call could remove its cause.
                 if (call.tagsAddress() || call.has(Arg.ERROR)) {
                     return false;
                 }
@@ -193,14 +194,14 @@ public final class Limits {
         return true;
     }
 
-    /** A killed call reports nothing, so it must be one that other processes cannot notice. */
+    /** A killed call reports nothing, so a call may be killed only if other processes cannot notice how far it got. */
     private static boolean killable(Memory memory, CallType type) {
         return !UNDISTURBED.contains(type)
                 && !UNKILLABLE.contains(type)
                 && (KILLABLE.contains(type) || type.invisible() || memory.unchecked());
     }
 
-    /** Whether a call in the first thread can race with one in the second. */
+    /** Whether a call in the first thread can race with a call in the second thread. */
     private static boolean mayRace(CallType first, CallType second) {
         boolean bothNeedTheVcpu = first.byGuest() && second.byGuest();
         return second != EXIT

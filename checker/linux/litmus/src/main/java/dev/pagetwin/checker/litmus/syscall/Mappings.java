@@ -10,12 +10,13 @@ import java.util.stream.IntStream;
 /**
  * The {@link Rule}s of the calls that create, change, move and remove VMAs: mmap, munmap, mprotect and mremap.
  *
- * <p>The predicates named {@code ...Limit} exclude calls that Linux allows, but whose result this specification cannot
- * predict, or that the executor (the program that makes the calls on a real kernel) cannot make.
+ * <p>{@code Rule.changing(precondition, effect)} says when Linux accepts a call, and what the call does.
+ * {@code limitedTo} then excludes some calls that Linux accepts. Either this specification cannot predict their result,
+ * or the executor (the program that makes the calls on a real kernel) cannot make them.
  */
 final class Mappings {
     /** mmap with {@code MAP_FIXED} ({@code mmap_region}). */
-    static final Rule MMAP = Rule.changing(Mappings::mappable, Mappings::map).limitedTo(Mappings::mmapLimit);
+    static final Rule MMAP = Rule.changing(Mappings::mappable, Mappings::map).limitedTo(Mappings::canPredictMmap);
 
     /** Makes the range a hole, whatever was mapped there. */
     static final Rule MUNMAP = Rule.changing(Rule.ALWAYS, Rule.eachPage(page -> Page.HOLE));
@@ -30,14 +31,17 @@ final class Mappings {
      * Moves pages with their data and tags, or grows or shrinks in place ({@code move_vma}, {@code move_page_tables}).
      */
     static final Rule MREMAP =
-            Rule.changing(Mappings::remappable, Mappings::remap).limitedTo(Mappings::mremapLimit);
+            Rule.changing(Mappings::remappable, Mappings::remap).limitedTo(Mappings::canPredictMremap);
 
     /** Unmaps everything. The result is what {@code VmLck} and {@code HugetlbPages} still count. */
     static final Rule MUNMAP_ALL = Rule.changing(
                     Rule.ALWAYS, (memory, call) -> memory.set(new Range(call.mm(), 0, memory.pages()), i -> Page.HOLE))
             .limitedTo(Rule::noInjection);
 
-    /** Moves the rest of a wide VMA far away and back, which moves whole page tables ({@code move_normal_pud}). */
+    /**
+     * Moves the rest of a 4 GiB VMA ({@code wide=yes}) far away and back, which moves whole page tables
+     * ({@code move_normal_pud}).
+     */
     static final Rule MREMAP_FAR = Rule.changing(Rule.ALWAYS, Rule.NO_EFFECT)
             .limitedTo(Rule::noInjection)
             .limitedTo((memory, call) -> memory.all(
@@ -46,12 +50,13 @@ final class Mappings {
 
     private Mappings() {}
 
+    /** Linux refuses {@code PROT_MTE} for a file on disk, and {@code MAP_DROPPABLE} for hugetlb. */
     private static boolean mappable(Memory memory, Call call) {
         Vma vma = vma(call);
         return !(vma.has(Flag.MTE) && memory.onDisk(vma)) && !(vma.has(Flag.DROPPABLE) && memory.hugetlb());
     }
 
-    private static boolean mmapLimit(Memory memory, Call call) {
+    private static boolean canPredictMmap(Memory memory, Call call) {
         return (vma(call).fileBacked() || !call.has(Arg.OFF))
                 && (!call.has(Arg.WIDE) || call.range().end() == memory.pages())
                 && !call.has(Arg.GROWSDOWN)
@@ -61,6 +66,7 @@ final class Mappings {
 
     private static Memory map(Memory memory, Call call) {
         Vma first = vma(call).with(Flag.HUGETLB, memory.hugetlb());
+        // advanced(i) gives the VMA's attributes i pages further on, where the file offset is higher.
         return memory.set(call.range(), i -> Page.fresh(first.advanced(i)));
     }
 
@@ -75,7 +81,7 @@ final class Mappings {
             backing = Backing.ANON;
         }
         boolean droppable = call.is(Arg.MAP, "droppable");
-        return protect(new Vma(backing, call.get(Arg.OFF), 0), call)
+        return protect(new Vma(backing, call.get(Arg.OFF), /* flags= */ 0), call)
                 .with(Flag.DROPPABLE, droppable)
                 .with(Flag.WIPEONFORK, droppable);
     }
@@ -108,13 +114,15 @@ final class Mappings {
         if (call.has(Arg.SHRINK) || !inPlace(call)) {
             return true;
         }
+        // In place and without shrinking, the call must grow the VMA into a hole.
         Range added = new Range(call.mm(), call.range().end(), call.get(Arg.GROW));
         return grows && memory.all(added, vma -> !vma.mapped());
     }
 
-    private static boolean mremapLimit(Memory memory, Call call) {
+    private static boolean canPredictMremap(Memory memory, Call call) {
         Vma first = memory.vma(call.mm(), call.va());
-        if (first.offset() + call.destination().len() > memory.pages()) {
+        boolean growsPastEndOfFile = first.offset() + call.destination().len() > memory.pages();
+        if (growsPastEndOfFile) {
             return false;
         }
         // After an injected failure the executor repeats the call. That goes wrong if the move has failed half-way and
@@ -126,11 +134,12 @@ final class Mappings {
         if (call.has(Arg.SHRINK) && call.has(Arg.FAIL_NTH) && !inPlace(call)) {
             return false;
         }
-        // The move unlocks the whole source VMA, whose bounds are the kernel's choice.
+        // MREMAP_DONTUNMAP unlocks the whole source VMA. We cannot tell whether the kernel has merged a locked
+        // neighbour into that VMA.
         if (call.has(Arg.DONTUNMAP) && first.has(Flag.LOCKED) && !hasNoLockedNeighbour(memory, call)) {
             return false;
         }
-        // The executor moves a range onto itself with two system calls, by way of a free address.
+        // If source and destination overlap, the executor needs two system calls, by way of a free address.
         boolean needsTwoMoves = !inPlace(call) && call.range().overlaps(call.destination());
         boolean isPlainMove = !call.has(Arg.GROW) && !call.has(Arg.DONTUNMAP) && !call.has(Arg.FAIL_NTH);
         return !needsTwoMoves || isPlainMove;
@@ -149,11 +158,13 @@ final class Mappings {
 
     private static Memory remap(Memory memory, Call call) {
         Vma first = memory.vma(call.mm(), call.va());
+        // Page i of the result is the old page i, or a new page where the range has grown.
         IntFunction<Page> source =
                 i -> i < call.len() ? memory.page(call.range().page(i)) : Page.fresh(first.advanced(i));
         if (inPlace(call)) {
             return memory.set(call.range(), i -> Page.HOLE).set(call.destination(), source);
         }
+        // Empty or unmap the source. The moved pages lose their userfaultfd registration.
         return memory.update(
                         call.range(),
                         page -> call.has(Arg.DONTUNMAP)

@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A {@link Page} has its VMA and its possible {@link Value}s. A value is either an anonymous page with a
  * {@link Content} (data and tags), or stands for whatever the file holds. {@code mm} is the number of a process, and
- * {@code va} that of a page in the range under test.
+ * {@code va} is the number of a page in the range under test.
  */
 public final class Memory {
     /** The most processes that a program has at a time. */
@@ -52,7 +52,7 @@ public final class Memory {
                         setup,
                         Collections.nCopies(PROCESSES, List.of()),
                         Collections.nCopies(pages, Set.of(Content.ZERO)))
-                .withProcess(0, Collections.nCopies(pages, Page.HOLE));
+                .withProcess(/* mm= */ 0, Collections.nCopies(pages, Page.HOLE));
     }
 
     public Call setup() {
@@ -68,7 +68,10 @@ public final class Memory {
         return setup.has(Arg.HUGETLB);
     }
 
-    /** See {@link Arg#UNCHECKED}. The VMAs of such a program are only a guess. */
+    /**
+     * See {@link Arg#UNCHECKED}. An unchecked program may make calls that the specification does not define, so its
+     * VMAs here are only a guess.
+     */
     public boolean unchecked() {
         return setup.has(Arg.UNCHECKED);
     }
@@ -84,6 +87,7 @@ public final class Memory {
     /** Everything that a page of a process may hold now, whether or not its VMA lets the process see it. */
     public Set<Content> contents(int mm, int va) {
         Page page = processes.get(mm).get(va);
+        // now() adds the values that the page may have taken on by itself, such as zeros after MADV_FREE.
         return Sets.flatMap(page.now(), value -> contents(page.vma(), value));
     }
 
@@ -131,7 +135,7 @@ public final class Memory {
     }
 
     Memory withProcess(int mm, List<Page> pages) {
-        return new Memory(setup, replaced(processes, mm, 1, i -> pages), file);
+        return new Memory(setup, replaced(processes, mm, /* count= */ 1, i -> pages), file);
     }
 
     /** This state with new pages in a range; the function takes the index within the range. */
@@ -167,8 +171,8 @@ public final class Memory {
      * its own copy by now. So its old contents stay possible.
      */
     Memory writeFile(int offset, int len, UnaryOperator<Content> change) {
-        return updateMappers(offset, len, page -> page.vma().shared() ? page : page.or(valuesIfCopied(page)))
-                .withFile(offset, len, contents -> Sets.map(contents, change));
+        Memory withPossibleCopies = updateMappers(offset, len, page -> page.vma().shared() ? page : page.or(valuesIfCopied(page)));
+        return withPossibleCopies.withFile(offset, len, contents -> Sets.map(contents, change));
     }
 
     /** The values that a page would have if it had been copied from the file now. */
@@ -195,7 +199,7 @@ public final class Memory {
         return true;
     }
 
-    /** A state in which each page may be as in either of two states with the same VMAs. */
+    /** Merges two states that have the same VMAs. Each page gets the union of its possible contents. */
     Memory join(Memory other) {
         Memory joined =
                 new Memory(setup, processes, replaced(file, 0, pages(), i -> Sets.union(file(i), other.file(i))));

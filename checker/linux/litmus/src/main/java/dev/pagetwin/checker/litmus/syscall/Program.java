@@ -42,7 +42,7 @@ public record Program(Call setup, List<Call> calls) {
                 setup, steps.stream().flatMap(step -> step.calls().stream()).toList());
     }
 
-    /** The calls, with those of each race grouped. */
+    /** The calls as steps. A step is a single call, or all calls of one race. */
     public List<Step> steps() {
         List<Step> steps = new ArrayList<>();
         int first = 0;
@@ -55,8 +55,8 @@ public record Program(Call setup, List<Call> calls) {
     }
 
     /**
-     * Returns this program without the calls that the specification does not define where they stand. The calls of an
-     * undefined race are tried one after the other instead.
+     * Returns this program without its undefined calls. A call is undefined if the specification cannot predict what it
+     * does in the state before it. The calls of an undefined race are tried one after the other instead.
      */
     public Program defined() {
         List<Call> kept = new ArrayList<>();
@@ -69,6 +69,7 @@ public record Program(Call setup, List<Call> calls) {
                 kept.addAll(step.calls());
                 memory = after;
             } else if (step.first().has(Arg.RACE)) {
+                // Put the race's calls back as single steps. Going backwards keeps them in their order.
                 for (int i = step.calls().size() - 1; i >= 0; i--) {
                     steps.addFirst(
                             new Step(step.calls().get(i).with(Arg.RACE, 0).with(Arg.DELAY, 0)));

@@ -39,7 +39,8 @@ final class Reads {
     static final Rule PTRACE_PEEK = Rule.observing(Rule.every(Reads::showsTags), reading(Field.TAG));
 
     /**
-     * A load through a tagged pointer, with synchronous tag checks. A failed allocation would lose the signal's code.
+     * A load through a tagged pointer, with synchronous tag checks. It is not combined with injected failures, since
+     * the signal's code would then be lost.
      */
     static final Rule CHECKED_LOAD = Rule.observing(Rule.every(vma -> vma.permits(Flag.READ)), Reads::checkedLoad)
             .limitedTo(Rule::noInjection);
@@ -73,11 +74,11 @@ final class Reads {
             if (field == Field.TAG
                     && !memory.page(pageRange).vma().has(Flag.MTE)
                     && !call.type().byGuest()) {
-                // Without PROT_MTE every tag must read as 0. That tells nothing about the page, so only the check
-                // counts.
-                matching(Set.of(Content.ZERO), call, i, field, seen);
+                // Without PROT_MTE every tag must read as 0. The call below checks that. Its result is dropped, because
+                // the read tells nothing about the page's real tags.
+                requireMatching(Set.of(Content.ZERO), call, i, field, seen);
             } else {
-                matching = matching(matching, call, i, field, seen);
+                matching = requireMatching(matching, call, i, field, seen);
             }
         }
         return matching.size() == possible.size() ? memory : narrowed(memory, pageRange, matching);
@@ -87,8 +88,9 @@ final class Reads {
     private static Memory narrowed(Memory memory, Range pageRange, Set<Content> matching) {
         Vma vma = memory.page(pageRange).vma();
         if (vma.shared()) {
-            return memory.withFile(vma.offset(), 1, old -> matching);
+            return memory.withFile(vma.offset(), /* len= */ 1, old -> matching);
         }
+        // Keep each possible value of the page that has at least one matching content.
         return memory.update(
                 pageRange,
                 page -> new Page(
@@ -101,8 +103,9 @@ final class Reads {
      *
      * @throws Violation if there are none
      */
-    static Set<Content> matching(Set<Content> possible, Call call, int i, Field field, Content seen) throws Violation {
+    static Set<Content> requireMatching(Set<Content> possible, Call call, int i, Field field, Content seen) throws Violation {
         int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
+        // Gives the first granule in which a content differs from what was read, or a negative number if it agrees.
         ToIntFunction<Content> mismatch = content -> content.mismatch(seen, field, call.get(Arg.GRANULE), count);
         Set<Content> matching = Sets.filter(possible, content -> mismatch.applyAsInt(content) < 0);
         if (!matching.isEmpty()) {
@@ -130,6 +133,7 @@ final class Reads {
         };
     }
 
+    /** Keeps only the contents whose tag explains why the load has passed or failed its tag check. */
     private static Memory checkedLoad(Memory memory, Call call, Observation seen) throws Violation {
         if (!Faults.succeeded(memory, call, 0, Flag.READ, seen)) {
             return memory;

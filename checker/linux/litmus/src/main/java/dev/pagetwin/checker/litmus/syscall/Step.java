@@ -9,8 +9,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * thread makes while the first is in progress.
  *
  * <p>The specification defines only the races that are linearizable for each page: on each page, the first call must
- * seem to take effect before, between or after the other calls. Most of this class decides which races Linux gives that
- * guarantee for.
+ * seem to take effect before, between or after the other calls. Most of this class decides whether Linux gives that
+ * guarantee for a race. An <em>invisible</em> call, such as a pageout, changes nothing that a process can see. An
+ * <em>unchecked</em> program may also make calls that the specification does not define.
  */
 public record Step(List<Call> calls) {
     public Step(Call call) {
@@ -36,7 +37,7 @@ public record Step(List<Call> calls) {
         if (!hasAllRacingCalls || !Limits.allow(before, this)) {
             return null;
         }
-        if (race() && !before.unchecked() && !linearizable()) {
+        if (race() && !before.unchecked() && !isLinearizable()) {
             return null;
         }
         Memory after = null;
@@ -59,7 +60,7 @@ public record Step(List<Call> calls) {
         return after;
     }
 
-    /** Applies a call's effect. A killed call has that of an exit. */
+    /** Applies a call's effect. A killed call has the effect of an exit. */
     static Memory effect(Memory memory, Call call) {
         return (call.has(Arg.KILL) ? Processes.EXIT : call.rule()).effect().apply(memory, call);
     }
@@ -79,7 +80,7 @@ public record Step(List<Call> calls) {
     }
 
     /** Whether Linux makes these calls atomic per page. */
-    private boolean linearizable() {
+    private boolean isLinearizable() {
         return (first().type().access() || first().type().invisible() || orderedByOnePage())
                 && calls.stream().allMatch(Step::atomicPerPage)
                 && !seesHalfOfMunmap()
@@ -90,9 +91,10 @@ public record Step(List<Call> calls) {
     }
 
     /**
-     * Whether a race of a call on a range can be judged. That call reaches its pages in any order, but the oracle lets
-     * an observation rule out an order for all pages at once. That is right only if the other thread uses a single
-     * page, or if nothing is observed.
+     * Whether a race can be judged if its first call works on a range. That call may reach its pages in any order, so
+     * the other thread may come before it on one page and after it on another. But the checker assumes one order of the
+     * calls for all pages. That assumption is safe only if the other thread uses a single page, or if no call observes
+     * anything.
      */
     private boolean orderedByOnePage() {
         List<Call> others =
@@ -123,6 +125,7 @@ public record Step(List<Call> calls) {
                 && first.get(Arg.OFF) == other.get(Arg.OFF);
     }
 
+    /** An access is atomic if it is one instruction. Of the other calls, only {@code vmlck} is not. */
     private static boolean atomicPerPage(Call call) {
         boolean oneInstruction = call.len() == 1 && !call.has(Arg.GRANULES) && call.type() != CallType.READ;
         return call.type().access() ? oneInstruction : call.type() != CallType.VMLCK;
@@ -138,11 +141,14 @@ public record Step(List<Call> calls) {
             return false;
         }
         if (call.type() == CallType.MREMAP_FAR) {
+            // The pages are away from their address for a moment.
             return call.mm() == other.mm();
         }
+        // The call keeps a reference to a page, and uses it later, when it may no longer be mapped.
         if (call.type().has(CallFlag.HOLDS_PAGE)) {
             return true;
         }
+        // The call copies a granule in pieces. If either call writes that granule, a read may see mixed bytes.
         if (call.type().has(CallFlag.TEARS)
                 && call.get(Arg.GRANULE) == other.get(Arg.GRANULE)
                 && other.type().access()

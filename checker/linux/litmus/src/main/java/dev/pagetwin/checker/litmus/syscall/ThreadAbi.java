@@ -21,7 +21,7 @@ public final class ThreadAbi {
     /** The allocation tag of the granule that {@code mte.access} uses. */
     public static final int MEMORY_TAG = 1;
 
-    /** The tags for which a short buffer of {@code mte.refusal} has room. */
+    /** The number of tags that fit into the deliberately short buffer of {@code mte.refusal}. */
     public static final int SHORT_BUFFER = 5;
 
     /** The positions of the fields in the argument of {@code PR_SET_TAGGED_ADDR_CTRL}. */
@@ -36,7 +36,8 @@ public final class ThreadAbi {
 
     /**
      * {@code mte.access} makes one access under the thread's tag check mode. If the thread allows both modes, the CPU's
-     * preferred mode decides. The call must then set that, since the machine's owner may have set any.
+     * preferred mode decides. The call must then set the preferred mode itself, since we do not know the machine's
+     * current setting.
      */
     static final Rule ACCESS = returning(ThreadAbi::expectedEffects, (call, result) -> effectsText(result))
             .limitedTo((memory, call) -> !call.is(Arg.CHECKS, "both") || call.has(Arg.PREFERRED))
@@ -73,7 +74,7 @@ public final class ThreadAbi {
     /** Whether the other arguments of {@code mte.state} let it observe what its {@code show=} asks for. */
     private static boolean canShow(Call call) {
         return switch (call.word(Arg.SHOW)) {
-            // Neither is tested across an event: the tracer reads the register set before any.
+            // These two are not tested across an event. The tracer reads the register set before the event happens.
             case "regset", "boot-preferred" -> !call.has(Arg.ACROSS);
             // Only a new program is sure to have its initial mappings.
             case "initial-tags" -> call.is(Arg.ACROSS, "exec");
@@ -113,11 +114,13 @@ public final class ThreadAbi {
                         | settings.get(Arg.INCLUDE) << PR_MTE_TAG_SHIFT
                         | settings.get(Arg.STORE_ONLY) << PR_MTE_STORE_ONLY_SHIFT;
             case "tco" -> settings.get(Arg.TCO);
-            // The result has a bit for each tag that was generated. With an empty mask, that is only tag 0.
+            // The result has a bit for each tag that was generated. An empty mask generates only tag 0, which is the
+            // result 1.
             case "generated-tags" -> Math.max(settings.get(Arg.INCLUDE), 1);
             case "initial-tags" -> 0;
             case "hwcap" -> 1;
-            // The thread stores through a wrong tag right before the event. It gets one signal, and nobody else any.
+            // The thread stores through a wrong tag right before the event. It must get exactly one signal, unless
+            // PSTATE.TCO turns the check off. No other thread may get a signal.
             case "async-faults" -> call.has(Arg.TCO) ? 0 : 1;
             case "preferred" -> call.get(Arg.PREFERRED);
             case "boot-preferred" -> Arg.PREFERRED.parse("async");
@@ -139,7 +142,8 @@ public final class ThreadAbi {
 
     /**
      * The right result of {@code mte.access}, as a set of {@link Effect} bits. For the kernel's own accesses, the
-     * document promises tag checks only as a best effort. The plain copies of read() and write() are held to them here.
+     * document promises tag checks only as a best effort. We still require the checks for read() and write(), which
+     * simply copy the buffer.
      */
     private static long expectedEffects(Call call) {
         Call settings = settingsAfterEvent(call);
@@ -205,7 +209,7 @@ public final class ThreadAbi {
         if (target.endsWith("untagged") && Errno.text(seen.result()).equals("EOPNOTSUPP")) {
             return memory;
         }
-        // A kernel that announces the mode in HWCAP3 must accept it, and then the result is 1.
+        // A kernel that announces the store-only mode in HWCAP3 must accept the request. The call then returns 1.
         if (target.equals("store-only") && seen.result() == 1) {
             return memory;
         }
@@ -242,13 +246,14 @@ public final class ThreadAbi {
             }
             String found = seen.result() < 0 ? effectsText(seen.result()) : decoder.apply(call, seen.result());
             throw new Violation(
-                    new Violation.Mismatch(Violation.Kind.WRONG_RESULT, 0, 0, seen.result(), List.of(expected)),
+                    new Violation.Mismatch(Violation.Kind.WRONG_RESULT, /* page= */ 0, /* granule= */ 0, seen.result(), List.of(expected)),
                     "got " + found + ", expected " + decoder.apply(call, expected));
         });
     }
 
     /** The rule for a call that changes no memory, and whose result {@code judge} checks. */
     private static Rule judging(Rule.Judge judge) {
+        // noShortage excludes programs in which the call could fail for lack of memory.
         return Rule.observing(Rule.ALWAYS, judge).limitedTo(Rule::noShortage);
     }
 }

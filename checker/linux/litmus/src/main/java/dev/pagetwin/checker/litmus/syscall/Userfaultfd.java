@@ -11,9 +11,9 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 
 /**
- * The {@link Rule}s of the userfaultfd calls that register a range, and that fill or move pages. The latter may stop at
- * any page, and return the number of pages that they have done. {@link WriteProtection} has the calls for write
- * protection.
+ * The {@link Rule}s of the userfaultfd calls that register a range, and that fill or move pages. A call that fills or
+ * moves pages may stop at any page, and returns the number of pages that it has done. {@link WriteProtection} has the
+ * calls for write protection.
  */
 final class Userfaultfd {
     /** The page that {@code UFFDIO_COPY} copies from. */
@@ -22,7 +22,10 @@ final class Userfaultfd {
 
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.every(Vma::registered);
 
-    /** Replaces the modes. A page that loses the mode for write protection may keep its PTE bit. */
+    /**
+     * {@code UFFDIO_REGISTER} replaces the range's modes. If the new modes lack write protection, a page may still keep
+     * its write-protect PTE bit.
+     */
     static final Rule REGISTER = Rule.changing(Userfaultfd::registrable, Userfaultfd::register)
             .limitedTo(Rule.every(vma -> !vma.has(Flag.GUARD)));
 
@@ -91,6 +94,7 @@ final class Userfaultfd {
     private static Memory fill(Memory memory, Call call, int i, Content content) throws Violation {
         Range pageRange = call.range().page(i);
         requireEmpty(memory, pageRange, i);
+        // Replace the page's content, and then write-protect it if the call has wp=yes.
         return Writes.written(memory, pageRange, memory.page(pageRange).now(), old -> content)
                 .update(pageRange, page -> page.map(value -> value.protect(call.has(Arg.WP))));
     }
@@ -106,20 +110,20 @@ final class Userfaultfd {
         Range from = call.range().page(i);
         Range to = call.destination().page(i);
         requireEmpty(memory, to, i);
-        Set<Value> moved = Sets.map(memory.page(from).values(), value -> value.protect(false));
+        Set<Value> moved = Sets.map(memory.page(from).values(), value -> value.protect(/* on= */ false));
         return memory.update(to, page -> new Page(page.vma(), moved)).update(from, page -> Page.fresh(page.vma()));
     }
 
     /**
-     * Throws if the call has filled a page that must have existed. A private mapping that still sees the file counts as
-     * empty, and so does a page of zeros.
+     * Throws if the page certainly existed already, since the call should then have failed with EEXIST. A private
+     * mapping that still sees the file counts as empty, and so does a page of zeros.
      */
     private static void requireEmpty(Memory memory, Range pageRange, int i) throws Violation {
         Page page = memory.page(pageRange);
         boolean seesFile = !page.vma().shared() && Sets.any(page.values(), value -> value.anon() == null);
         if (!seesFile && !Faults.mayBeMissing(memory, page)) {
             throw new Violation(
-                    new Violation.Mismatch(Violation.Kind.WRONG_RESULT, i, 0, i + 1, List.of((long) i)),
+                    new Violation.Mismatch(Violation.Kind.WRONG_RESULT, /* page= */ i, /* granule= */ 0, /* found= */ i + 1, /* allowed= */ List.of((long) i)),
                     "page " + pageRange.va() + ": was replaced, expected EEXIST");
         }
     }
