@@ -70,9 +70,7 @@ public final class KernelCexPage {
      * @throws IllegalArgumentException if the specification does not define a call of the program
      */
     public static String html(KernelCex cex) {
-        return html(
-                cex,
-                "",
+        return html(cex, /* patch= */ "",
                 StateTable.unread("No page was read, since no kernel ran. To see PTEs, folios, swap slots"
                         + " and saved tags, replay the file with --html DIR."));
     }
@@ -88,12 +86,13 @@ public final class KernelCexPage {
     }
 
     /**
-     * Renders the page of a run that breaks a claim of a litmus test. Such a run has no file to replay.
+     * Renders the page of a run that breaks a claim (an assertion) of a litmus test. This run has no counterexample
+     * file to replay.
      *
      * @throws IllegalArgumentException if the specification does not define a call of the program
      */
     public static String ofClaim(KernelCex run, String patch, StateTable table) {
-        return render(model(run, patch, table), "");
+        return render(model(run, patch, table), /* replay= */ "");
     }
 
     private static String render(Map<String, Object> model, String replay) {
@@ -145,6 +144,7 @@ public final class KernelCexPage {
         int labelColumns = table.hasBase() ? 2 : 1;
         model.put("width", PageField.Group.values().length + labelColumns);
         model.put("differingCall", table.firstDifference());
+        // Names the call at which reading the pages has stopped; empty if it has not.
         model.put("gap", table.gap());
         model.put("notes", table.notes());
     }
@@ -164,8 +164,8 @@ public final class KernelCexPage {
     }
 
     /**
-     * Returns a row for each step of the program. The VMAs are those that the specification predicts, and the pages are
-     * those that were read from the kernel.
+     * Returns a row for each step of the program. The VMAs come from the specification's prediction, and the pages from
+     * what was read from the kernel.
      *
      * @param failingCall the number of the failing call
      */
@@ -186,8 +186,9 @@ public final class KernelCexPage {
                 calls.add(new CallLine(number, call.toString(), /* racing= */ !calls.isEmpty(), number == failingCall));
                 number++;
             }
-            int last = number - 1;
-            List<StateTable.PageRow> pages = table.steps().get(last);
+            int lastCall = number - 1;
+            // The pages that the step has changed; null if no page was read after this step.
+            List<StateTable.PageRow> pages = table.steps().get(lastCall);
             List<PageLines.Line> lines = pages == null ? List.of() : PageLines.of(pages, table.hasBase());
             List<String> remarks = changedVmas(before, after);
             if (pages == null && !table.steps().isEmpty()) {
@@ -195,7 +196,7 @@ public final class KernelCexPage {
             } else if (pages != null && pages.isEmpty() && remarks.isEmpty()) {
                 remarks.add("no page has changed");
             }
-            rows.add(new StepRow(calls, remarks, lines, fails, last == table.firstDifference()));
+            rows.add(new StepRow(calls, remarks, lines, fails, lastCall == table.firstDifference()));
             before = after;
         }
         return rows;
@@ -230,7 +231,9 @@ public final class KernelCexPage {
             Vma continued = new Vma(vma.backing(), vma.advanced(end - first).offset(), vma.flags());
             if (end == memory.pages() || !memory.vma(mm, end).equals(continued)) {
                 if (vma.mapped()) {
-                    vmas.add(first + (end - first > 1 ? "-" + (end - 1) : "") + " " + attributes(vma));
+                    int last = end - 1;
+                    String range = last > first ? first + "-" + last : String.valueOf(first);
+                    vmas.add(range + " " + attributes(vma));
                 }
                 first = end;
             }

@@ -39,7 +39,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param patch the title of the series; empty without one
  * @param tests the results, which alone decide the verdict
- * @param compared those of the tests that are behaviour changes and do not fail; null if nothing was compared
+ * @param compared the behaviour changes that do not fail the run. They are also in {@code tests}. Null if nothing was
+ *     compared with the base
  * @param caveats remarks for the verdict's line that do not fail the run, such as {@code 2 new warnings}
  * @param coverage null without a series
  * @param search null if there was none
@@ -119,8 +120,8 @@ public record KernelReport(
     }
 
     /**
-     * Writes the complete report to {@code --out}, and returns the result for the terminal. That has the brief form,
-     * unless {@code verbose} is set or the file cannot be written.
+     * Writes the complete report to {@code --out}, and returns the result for the terminal. The terminal gets the brief
+     * form, unless {@code verbose} is set or the file cannot be written.
      */
     public RunResult written(RunContext context, boolean verbose) {
         Path file = context.out().resolve(TreeFiles.REPORT);
@@ -134,7 +135,7 @@ public record KernelReport(
 
     /**
      * The brief form, trimmed to suit the verdict. The notes on what was and was not tested tell what a PASS is worth.
-     * Below a FAIL they would only push the bug off the screen, so they are left out there.
+     * After a FAIL these notes would only push the bug off the screen, so one line that counts them replaces them.
      */
     private List<String> forTerminal() {
         if (verdict() == Verdict.PASS && !patch.isEmpty()) {
@@ -169,13 +170,13 @@ public record KernelReport(
     /** The result of {@code linux run}: like {@link #listed}, but without the search and without the minor notes. */
     public RunResult brief() {
         List<Note> majorNotes = notes.stream().filter(Note::isInBriefForm).toList();
-        return new KernelReport(patch, tests, compared, caveats, coverage, null, majorNotes, counters, passed).listed();
+        return new KernelReport(patch, tests, compared, caveats, coverage, /* search= */ null, majorNotes, counters, passed).listed();
     }
 
     /** The result of a command that lists every test, and writes no report file. */
     public RunResult listed() {
-        List<String> lines = lines(/* brief= */ false, List.of());
-        // The first row repeats the user's tests, which this command lists anyway.
+        List<String> lines = lines(/* brief= */ false, /* changes= */ List.of());
+        // Drop the first row, Topic.OUTPUT. It repeats the user's tests, which this command lists anyway.
         int outputLines = row(Topic.OUTPUT, /* brief= */ false).size();
         return toResult(lines.subList(outputLines, lines.size()));
     }
@@ -285,6 +286,7 @@ public record KernelReport(
                 .filter(note -> note.topic() == topic && (!brief || note.isInBriefForm()))
                 .map(Note::text)
                 .distinct()
+                // A note of triage may have several lines, and each line counts as a note of its own.
                 .flatMap(text -> topic == Topic.TRIAGE ? text.lines() : Stream.of(text))
                 .toList();
         if (topic == Topic.OUTPUT) {
@@ -294,14 +296,14 @@ public record KernelReport(
             return texts.stream().map(Output::oneLine).toList();
         }
         List<String> lines = new ArrayList<>();
-        // Omitting a single note would save nothing, and the table of what was tested is always whole.
+        // Replacing a single note by "and 1 more" would save nothing. The row of what was tested is never shortened.
         boolean abridges = brief && topic != Topic.TESTED && texts.size() > NOTES_SHOWN + 1;
         int shown = abridges ? NOTES_SHOWN : texts.size();
         for (String text : texts.subList(0, shown)) {
             String label = lines.isEmpty() ? topic.label() : "";
             lines.addAll(wrap(label, text));
         }
-        lines.addAll(omittedLine("", texts.size() - shown));
+        lines.addAll(omittedLine(/* label= */ "", texts.size() - shown));
         return lines;
     }
 
@@ -347,7 +349,7 @@ public record KernelReport(
                         header,
                         changes(),
                         Objects.requireNonNullElse(coverage, CoverageReport.EMPTY),
-                        lines(/* brief= */ true, List.of()),
+                        lines(/* brief= */ true, /* changes= */ List.of()),
                         completeLines(),
                         search == null ? null : search.matrix().get())
                 .html();

@@ -70,13 +70,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The <em>base</em> is the kernel without the patch under test. A <em>behaviour change</em> is a difference from the
  * base that the specification allows. The <em>executor</em> is the test program in the guest. A <em>further search</em>
- * follows the first one, for example on kernels with lockdep, and has a summary of its own.
+ * follows the first search, for example on kernels with lockdep, and has a summary of its own. <em>Triage</em> decides
+ * whether a failure is the patch's fault.
  */
 public final class KernelSummary {
     /** The only page size with which arm64 selects {@code ARCH_WANTS_THP_SWAP}. */
     private static final int THP_SWAP_PAGE_SIZE = 4096;
 
-    /** The rules of triage that excuse a failure although the patch has brought it about. The user should see those. */
+    /**
+     * Under these rules, triage excuses a failure although the patch has caused it. The user should still see that
+     * failure.
+     */
     private static final Set<Judgement.Rule> EFFECTS_OF_PATCH =
             Set.of(Judgement.Rule.BOUNDED_CACHE, Judgement.Rule.OTHER_SETTINGS);
 
@@ -111,7 +115,9 @@ public final class KernelSummary {
     private boolean endedAtBoot;
     private String patch = "";
 
-    /** Returns an empty summary for a further search, which will not repeat the behaviour changes of this one. */
+    /**
+     * Returns an empty summary for a further search, which will not report the behaviour changes of this summary again.
+     */
     public KernelSummary further() {
         KernelSummary further = new KernelSummary();
         further.reportedChanges = reportedChanges;
@@ -203,7 +209,7 @@ public final class KernelSummary {
      * Ends the run: adds the notes that follow from the counters, and applies {@code --baseline}. Call it once.
      *
      * @param results the {@link #tests}, after the caller has explained them
-     * @param passed what a pass says about the run; if empty, how much was tested
+     * @param passed the message for a PASS. If it is empty, the message says how much was tested
      */
     public KernelReport report(List<TestResult> results, RunContext context, String passed) {
         describeReviews();
@@ -225,7 +231,8 @@ public final class KernelSummary {
             caveats.add(accepted.size() + " accepted by --baseline");
         }
         RunResult judged = context.baseline().apply(new RunResult(results, List.of()));
-        List<TestResult> finalResults = (context.stop().requested() ? judged.interrupted() : judged).tests();
+        boolean interrupted = context.stop().requested();
+        List<TestResult> finalResults = (interrupted ? judged.interrupted() : judged).tests();
         return new KernelReport(
                 patch,
                 finalResults,
@@ -276,7 +283,8 @@ public final class KernelSummary {
     }
 
     /**
-     * Notes the calls whose result did not come from one plain system call, and the executor's errors after the boot.
+     * Notes the detours (calls for which the executor did not simply make one system call), and the executor's errors
+     * after the boot.
      */
     private void describeErrors() {
         counters.group(CounterGroup.DETOUR)
@@ -320,10 +328,12 @@ public final class KernelSummary {
     /**
      * Records that the kernel was compared with its base, and adds the behaviour changes found, which may be none.
      *
-     * @param strict whether they are failures, which the report shows as such and not in the row of changes
+     * @param strict whether behaviour changes fail the run. The report then shows them as failures, and not in the row
+     *     of changes
      */
     public void addComparison(List<TestResult> found, boolean strict) {
         tests.addAll(found);
+        // With no changes found, the list becomes empty instead of null, so that the report says "no behaviour change".
         if (!strict || found.isEmpty()) {
             changes = Stream.concat(changes().stream(), found.stream()).toList();
         }
@@ -391,7 +401,7 @@ public final class KernelSummary {
         }
     }
 
-    /** Says which checks of the TLB rules and of the page invariants this guest does not allow. */
+    /** Notes which checks of the TLB rules and of the page invariants cannot be made on this guest. */
     public void reportMissingChecks(VmConfig vm) {
         if (!vm.monitored()) {
             line(Topic.SKIPPED, "the TLB rules and the invariants, because of " + VmConfig.NO_MONITORS);
@@ -406,6 +416,7 @@ public final class KernelSummary {
                         .map(Output::lower)
                         .collect(Collectors.joining(" and "))
                         .replace('_', ' ');
+                // As an example, name the first symbol or field that was not found.
                 String name = vm.layout().missing(unread.get(0)).get(0);
                 line(Topic.SKIPPED, "the invariants of " + parts + ": found no " + name + " in this kernel");
             }
@@ -423,7 +434,10 @@ public final class KernelSummary {
         }
     }
 
-    /** Adds the counterexamples that passed or were skipped. The judge reports those that failed. */
+    /**
+     * Adds the counterexamples that passed or were skipped. A counterexample that has failed (DIVERGED) is reported
+     * elsewhere, by the judge of the search.
+     */
     public void addReplayed(List<JobResult.Replayed> results) {
         Map<String, List<String>> skipped = new TreeMap<>();
         for (JobResult.Replayed result : results.stream()
@@ -527,8 +541,9 @@ public final class KernelSummary {
     }
 
     /**
-     * Notes the changed lines that did not run, or do not count. The terminal shows those that did not run only if the
-     * run passes: a failure ends the search early, and too little coverage is explained in its own result.
+     * Notes the changed lines that did not run, or do not count. A <em>gap</em> is changed code that never ran. The
+     * terminal shows gaps only if the run passes. After a failure the search has ended early, so gaps say nothing. If
+     * the coverage is too low, the result of the coverage check explains the gaps.
      */
     private void describeUntestedLines(CoverageReport report, boolean passes, boolean interrupted) {
         boolean passesInFull = passes && !interrupted;

@@ -19,8 +19,12 @@ import java.util.TreeMap;
  * <em>transition</em>: the call made in that state. There is a table for each backing and folio size.
  */
 public final class Matrix {
-    /** The marks of a cell, as in {@code matrix.js}. Of several calls of one type, a cell shows the highest. */
+    /**
+     * The marks of a cell, as in {@code matrix.js}. If a state has several calls of one type, their cell shows the mark
+     * that comes last here.
+     */
     private enum Mark {
+        /** The transition has not reached the code that the patch changes. */
         MISSED_PATCH,
         PASSED,
         RAN_PATCH,
@@ -60,7 +64,10 @@ public final class Matrix {
         byState.computeIfAbsent(transition.from(), state -> new ArrayList<>()).add(transition);
     }
 
-    /** Identifies a transition by the moves up to and including its own. */
+    /**
+     * Identifies a transition by its start state and all calls ("moves") from there, including the transition's own
+     * call.
+     */
     private static State keyOf(Transition transition) {
         return transition.from().then(transition.move());
     }
@@ -83,6 +90,7 @@ public final class Matrix {
     /** The row of a state. */
     private StateJson row(State state, List<Transition> transitions) {
         Program program = transitions.get(0).program();
+        // A transition's program builds the state, and then makes one more call. Drop that call.
         List<String> path =
                 program.first(program.calls().size() - 1).toString().lines().toList();
         List<Integer> cells = new ArrayList<>();
@@ -91,10 +99,8 @@ public final class Matrix {
             cells.add(mark(transition).ordinal());
             cells.add(textIndex(differences.getOrDefault(keyOf(transition), "")));
         }
-        return new StateJson(
-                state.start().toString(),
-                String.join("\n", path),
-                path.subList(path.size() - state.depth(), path.size()),
+        List<String> stepsAfterStart = path.subList(path.size() - state.depth(), path.size());
+        return new StateJson(state.start().toString(), String.join("\n", path), stepsAfterStart,
                 pages.getOrDefault(state, List.of()).stream()
                         .map(Object::toString)
                         .distinct()

@@ -107,8 +107,8 @@ public record PatchPage(
     }
 
     /**
-     * Whether a problem is shown in full. One bug fails many replayed files, and only the first has a counterexample of
-     * its own.
+     * Whether a problem is shown in full. That is so for the first problem, and for each problem that has its own
+     * counterexample file. The other problems are collapsed, since one bug often makes many replayed files fail.
      */
     private boolean isUnfolded(TestResult test) {
         return test.counterexample() != null || test.equals(problems.get(0));
@@ -159,11 +159,11 @@ public record PatchPage(
         int nextLine = Math.max(1, hunks.get(0).hunk().newFirst() - CONTEXT);
         for (HunkCoverage coverage : hunks) {
             Series.Hunk hunk = coverage.hunk();
-            // Collapse the lines between the contexts of two hunks, unless the marker would replace only one.
+            // Collapse the lines between the contexts of two hunks, unless the marker would replace only a single line.
             int hiddenLines = hunk.newFirst() - nextLine - 2 * CONTEXT;
             if (hiddenLines > 1) {
                 rows.addAll(contextRows(nextLine, nextLine + CONTEXT, after));
-                rows.add(new DiffRow("gap", "", Phrases.count(hiddenLines, "unchanged line")));
+                rows.add(new DiffRow("gap", /* anchor= */ "", Phrases.count(hiddenLines, "unchanged line")));
                 nextLine += CONTEXT + hiddenLines;
             }
             rows.addAll(contextRows(nextLine, hunk.newFirst(), after));
@@ -177,7 +177,7 @@ public record PatchPage(
     /** The rows of the unchanged lines from {@code first} up to, but not including, {@code end}. */
     private static List<DiffRow> contextRows(int first, int end, List<String> file) {
         return IntStream.range(first, end)
-                .mapToObj(line -> row("context", "", line, " ", file))
+                .mapToObj(line -> row("context", /* label= */ "", line, " ", file))
                 .toList();
     }
 
@@ -191,12 +191,15 @@ public record PatchPage(
         for (int line = hunk.newFirst(); line <= hunk.newLast(); line++) {
             rows.add(addedRow(coverage, line, after));
         }
-        if (coverage.deletion() && coverage.lines().stream().anyMatch(line -> !line.deleted())) {
+        // In a hunk that only deletes code, a line that is not deleted belongs to the surrounding code.
+        boolean measuresSurroundings = coverage.deletion() && coverage.lines().stream().anyMatch(line -> !line.deleted());
+        if (measuresSurroundings) {
             // The deleted lines were not measured on the unpatched kernel, so show the coverage of the code around
             // them.
-            rows.add(new DiffRow(hunkEntry(coverage).look(), "", "^ " + coverage.text()));
+            rows.add(new DiffRow(hunkEntry(coverage).look(), /* anchor= */ "", "^ " + coverage.text()));
         }
         if (!rows.isEmpty()) {
+            // The hunk's first row gets the anchor.
             DiffRow first = rows.get(0);
             rows.set(0, new DiffRow(first.look(), anchor(coverage), first.text()));
         }
@@ -209,7 +212,7 @@ public record PatchPage(
                 return row("deleted " + cssClass(line.status()), line.status().text(), number, "-", file);
             }
         }
-        return row("deleted", "", number, "-", file);
+        return row("deleted", /* label= */ "", number, "-", file);
     }
 
     private static DiffRow addedRow(HunkCoverage coverage, int number, List<String> file) {
@@ -218,7 +221,7 @@ public record PatchPage(
                 return row(cssClass(line.status()), line.status().text(), number, "+", file);
             }
         }
-        return row("added", "", number, "+", file);
+        return row("added", /* label= */ "", number, "+", file);
     }
 
     private static String cssClass(Status status) {
@@ -231,7 +234,7 @@ public record PatchPage(
 
     /** A line of a file, after its coverage label, its number and its sign in the diff. */
     private static DiffRow row(String style, String label, int line, String sign, List<String> file) {
-        return new DiffRow(style, "", "%-9s %5d %s%s".formatted(label, line, sign, expandTabs(file.get(line - 1))));
+        return new DiffRow(style, /* anchor= */ "", "%-9s %5d %s%s".formatted(label, line, sign, expandTabs(file.get(line - 1))));
     }
 
     /** Splits a file into lines. Its text has one character for each byte, and is decoded as UTF-8 first. */
@@ -243,7 +246,8 @@ public record PatchPage(
     private static String expandTabs(String line) {
         StringBuilder text = new StringBuilder();
         for (char c : line.toCharArray()) {
-            text.append(c == '\t' ? " ".repeat(TAB_WIDTH - text.length() % TAB_WIDTH) : String.valueOf(c));
+            int toNextTabStop = TAB_WIDTH - text.length() % TAB_WIDTH;
+            text.append(c == '\t' ? " ".repeat(toNextTabStop) : String.valueOf(c));
         }
         return text.toString();
     }

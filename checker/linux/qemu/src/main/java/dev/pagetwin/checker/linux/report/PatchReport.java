@@ -35,13 +35,13 @@ public record PatchReport(Series series, RunContext context) {
      *
      * @param earlier the code that those earlier programs run
      * @param last the code that the failing program runs
-     * @param suspect the one of the two in which to look for the line to blame
+     * @param suspect either {@code earlier} or {@code last}: the code in which to look for the line to blame
      */
     public record CodeThatRan(CoverageReport earlier, CoverageReport last, CoverageReport suspect) {}
 
     /**
-     * Explains the failure of a program, and points it at a changed line. If the result has a counterexample file, the
-     * report and the reproducer are written next to that.
+     * Explains the failure of a program, and gives the result the location of a changed line. If the result has a
+     * counterexample file, the report and the reproducer are written next to that file.
      *
      * @param pages the pages after each call, with and without the series
      * @param reproducer the C reproducer, or null
@@ -77,11 +77,9 @@ public record PatchReport(Series series, RunContext context) {
                 reproducer.note().lines().forEach(line -> lines.addAll(Wrap.words("  ", Output.oneLine(line), WIDTH)));
             }
         }
-        return atLine(
-                withLines(test, lines),
-                cex.finding().failure().title(),
-                ran.suspect(),
-                hunk -> hunk.patchesThatRan(series).contains(culprit.index() + 1));
+        // patchesThatRan() numbers the patches from 1, and index() from 0.
+        Predicate<HunkCoverage> isOfCulprit = hunk -> hunk.patchesThatRan(series).contains(culprit.index() + 1);
+        return atLine(withLines(test, lines), cex.finding().failure().title(), ran.suspect(), isOfCulprit);
     }
 
     private static List<String> codeLines(String where, CoverageReport ran) {
@@ -114,6 +112,7 @@ public record PatchReport(Series series, RunContext context) {
 
     /** Names the series without the directories of its author's machine. */
     private String seriesName() {
+        // Strips the directories from an absolute path: "/home/me/fix.patch" becomes "fix.patch".
         return series.description().replaceFirst("^/(.*/)?(?=.)", "");
     }
 
@@ -124,8 +123,15 @@ public record PatchReport(Series series, RunContext context) {
 
     /**
      * Gives a result the location of the changed line that is the likeliest cause. The hunk is chosen by these
-     * criteria, in order: it has a line that ran; it has a line whose condition ran; it has code at all; it is suspect;
-     * it has the most lines that ran.
+     * criteria, the most important first:
+     *
+     * <ol>
+     *   <li>A line of the hunk ran.
+     *   <li>The condition around a line of the hunk ran ({@link Status#FOLDED}).
+     *   <li>The hunk has any code.
+     *   <li>The hunk belongs to the patch that is blamed.
+     *   <li>The hunk has the most lines that ran.
+     * </ol>
      *
      * @param rule the kind of failure, for reports that group locations by it
      * @param suspect whether a hunk belongs to the patch that is blamed
@@ -147,7 +153,9 @@ public record PatchReport(Series series, RunContext context) {
         return Wrap.words("", Output.oneLine(text), WIDTH);
     }
 
-    /** The number of the first added line of a hunk that ran, or else the hunk's own line. */
+    /**
+     * The number of the hunk's first added line that ran. If no added line ran, the line at which the hunk is located.
+     */
     private static int firstLineThatRan(HunkCoverage hunk) {
         return hunk.lines().stream()
                 .filter(line -> line.ran() && !line.deleted())

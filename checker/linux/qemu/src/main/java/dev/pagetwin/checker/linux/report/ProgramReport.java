@@ -56,13 +56,13 @@ public record ProgramReport(String name, ProgramJudge judged) {
     public List<String> detail(@Nullable Path file) {
         boolean withheld = withholdsAny();
         List<String> output = output(judged.run());
-        List<String> log = log();
+        List<String> kernelLog = kernelLogLines();
         List<String> lines = new ArrayList<>();
         if (withheld) {
             lines.add(Redaction.advice("details"));
         } else {
             lines.addAll(excerpt(output));
-            log.stream().limit(LOG_LINES_SHOWN).forEach(lines::add);
+            kernelLog.stream().limit(LOG_LINES_SHOWN).forEach(lines::add);
         }
         if (judged.run().failures().stream().anyMatch(failure -> failure.kind() == Failure.Kind.LEAK)) {
             lines.add("  A mount, cgroup or file in /dev that each run leaves behind is a leak too.");
@@ -79,7 +79,7 @@ public record ProgramReport(String name, ProgramJudge judged) {
     public boolean isAbridged() {
         return withholdsAny()
                 || Math.max(output(judged.run()).size(), otherOutputOfBase().size()) > OUTPUT_LINES_SHOWN
-                || log().size() > LOG_LINES_SHOWN;
+                || kernelLogLines().size() > LOG_LINES_SHOWN;
     }
 
     /** How the program ended on the base, and its output there if that differs. */
@@ -102,7 +102,10 @@ public record ProgramReport(String name, ProgramJudge judged) {
         return lines;
     }
 
-    /** The output on the base, if it differs. Empty too if that kernel has failed, which may be a security bug. */
+    /**
+     * The output on the base. Empty if it equals the output on the tested kernel. Also empty if the base has failed,
+     * since its output may then reveal a security bug.
+     */
     private List<String> otherOutputOfBase() {
         Execution onBase = judged.onBase();
         if (onBase == null
@@ -118,7 +121,10 @@ public record ProgramReport(String name, ProgramJudge judged) {
         return printable(output).stream().map(line -> QUOTE + line).toList();
     }
 
-    /** Quotes the end of some output, preceded by the first earlier lines that report a failure. */
+    /**
+     * Quotes the last lines of some output. Before them come up to {@value #FAILURE_LINES_SHOWN} earlier lines that
+     * seem to report a failure.
+     */
     public static List<String> excerpt(String output) {
         return excerpt(printable(output));
     }
@@ -135,6 +141,7 @@ public record ProgramReport(String name, ProgramJudge judged) {
                 }
                 failuresShown++;
             }
+            // Mark the skipped lines. If only the tail is shown, no marker is needed.
             if (i > afterLastShown && failuresShown > 0) {
                 lines.add("  (" + Phrases.count(i - afterLastShown, "line") + " left out)");
             }
@@ -155,13 +162,14 @@ public record ProgramReport(String name, ProgramJudge judged) {
         if (bits >= USUAL_ADDRESS_BITS) {
             return Optional.empty();
         }
-        return Optional.of(
-                "programs have " + (1L << bits) / BYTES_PER_GIB
+        long gibibytes = (1L << bits) / BYTES_PER_GIB;
+        return Optional.of("programs have " + gibibytes
                         + " GiB of address space, and mmap returns ENOMEM beyond that; for more, use --config FILE with CONFIG_ARM64_VA_BITS_48=y");
     }
 
     /** The path for the {@link #completeOutput}, named after the program. */
     public Path logFile(Path directory) {
+        // Replaces each run of special characters by a dash. The format below cuts the name to 100 characters.
         String stem = name.replaceAll("\\W+", "-").replaceFirst("^-", "");
         return directory.resolve(String.format(Locale.ROOT, "%.100s.log", stem));
     }
@@ -169,7 +177,7 @@ public record ProgramReport(String name, ProgramJudge judged) {
     /** The whole output, the kernel log, the kernel's failures, and the output on the base if that differs. */
     public String completeOutput() {
         List<String> lines = new ArrayList<>(output(judged.run()));
-        lines.addAll(log());
+        lines.addAll(kernelLogLines());
         judged.run().failures().forEach(failure -> lines.add(failure.text() + "\n" + failure.detail()));
         otherOutputOfBase().forEach(line -> lines.add("  base: " + line));
         return String.join("\n", lines) + "\n";
@@ -184,7 +192,7 @@ public record ProgramReport(String name, ProgramJudge judged) {
         return output.lines().map(line -> line.replaceAll("[^\t -~]", "?")).toList();
     }
 
-    private List<String> log() {
+    private List<String> kernelLogLines() {
         return judged.run().log().lines().map(line -> "  kernel: " + line).toList();
     }
 

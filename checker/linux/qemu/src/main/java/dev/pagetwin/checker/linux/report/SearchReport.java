@@ -37,7 +37,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Adds to the summary of a run the notes on what a search has tested and what it has left out. It also words the
  * behaviour changes, and makes the search's part of the JSON report.
  *
- * <p>The terms are those of the search. A <em>start state</em> is a folio in a given condition, described by values
+ * <p>The terms come from the search. A <em>start state</em> is a folio in a given condition, described by values
  * such as {@code folio=pmd}. A <em>transition</em> is one call made in one state, usually followed by a
  * <em>read-back</em> that checks the data and tags. A <em>path</em> is one way through the changed code. A
  * <em>behaviour change</em> is a difference from the <em>base</em>, the kernel without the patch, that the
@@ -47,7 +47,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param corpus all that the search has run
  * @param rows the work of each strategy
  * @param starts the start states that the search was given
- * @param depth the depth of a complete search; 0 for one within a budget
+ * @param depth the depth of a complete search ({@code explore}); 0 for a search within a budget ({@code check})
  * @param comparison the confirmed differences from the base; null if a failure or an interrupt has ended the search
  * @param allKnown whether every failure of the search is known
  * @param ofBase the failures that only the base has shown
@@ -79,6 +79,7 @@ public record SearchReport(
         describeValues(summary, transitions);
         describeCounts(summary);
 
+        // Stays null if nothing was compared with a base. The JSON report then omits the key.
         List<ReportedChange> behaviourChanges = null;
         Comparison confirmedDifferences = comparison;
         if (confirmedDifferences == null) {
@@ -131,7 +132,7 @@ public record SearchReport(
         String format = "%-15s %9s %-17s%14s %9s";
         summary.line(Topic.TESTED, format.formatted("strategy", "run", "", "possible", "steps"));
         for (Row row : rows) {
-            // A complete search has made all calls that the executor can.
+            // A complete search has made every call that can be made, so its possible tests are the tests that it ran.
             long possible = isExhaustive() && row.strategy() == Strategy.DIRECTED ? row.run() : row.possible();
             summary.line(
                     Topic.TESTED,
@@ -145,7 +146,7 @@ public record SearchReport(
         }
     }
 
-    /** Counts the states and transitions that were tested, and those that were not tested in full. */
+    /** Notes how many states and transitions were tested, and how many were left out or tested only in part. */
     private void describeTransitions(KernelSummary summary, List<Transition> transitions, long states) {
         Set<StartState> used = transitions.stream()
                 .map(transition -> transition.from().start())
@@ -155,13 +156,13 @@ public record SearchReport(
                 Phrases.count(states, "state")
                         + " from " + Phrases.count(used.size(), "start state")
                         + (isExhaustive() ? "; every call, to depth " + depth : "")
-                        + (ran(Strategy.RACES) ? "; raced in " + Phrases.count(corpus.racedStates(), "state") : ""));
+                        + (hasRun(Strategy.RACES) ? "; raced in " + Phrases.count(corpus.racedStates(), "state") : ""));
         noteLeftOut(
                 summary,
                 starts.stream().filter(start -> !used.contains(start)).count(),
                 "covering start states, of " + starts.size());
         if (corpus.kernels().hasChangedCode()) {
-            describeHits(
+            describePatchTransitions(
                     summary, transitions.stream().filter(Transition::ranPatch).toList());
         }
         if (depth > 0) {
@@ -182,16 +183,17 @@ public record SearchReport(
     }
 
     /** Describes the transitions that ran the patch, and the changed branches. */
-    private void describeHits(KernelSummary summary, List<Transition> hits) {
-        long paths = countPaths(hits.stream());
-        long comparedPaths = countPaths(hits.stream().filter(hit -> hit.result() == Result.COMPARED));
+    private void describePatchTransitions(KernelSummary summary, List<Transition> patchTransitions) {
+        long paths = countPaths(patchTransitions.stream());
+        long comparedPaths = countPaths(patchTransitions.stream().filter(transition -> transition.result() == Result.COMPARED));
         summary.line(
                 Topic.TESTED,
-                Phrases.count(hits.size(), "transition") + " ran the patch, on " + Phrases.count(paths, "path") + "; "
-                        + withCommas(count(hits, Result.COMPARED)) + " compared in full");
+                Phrases.count(patchTransitions.size(), "transition") + " ran the patch, on " + Phrases.count(paths, "path") + "; "
+                        + withCommas(count(patchTransitions, Result.COMPARED)) + " compared in full");
         noteLeftOut(summary, paths - comparedPaths, "paths that were not compared with the base");
 
-        // A branch has two outcomes in this set if it went both ways, and otherwise one.
+        // This set has two elements for a branch that went both ways, and one for any other branch. So its size minus
+        // the number of branches is the number that went both ways.
         Set<Trace.Branch> outcomes = corpus.total().branches();
         long branches =
                 outcomes.stream().map(Trace.Branch::instruction).distinct().count();
@@ -230,18 +232,19 @@ public record SearchReport(
         noteLeftOut(summary, withheld, "failed transitions in the HTML report, since they may show a security bug");
     }
 
-    private boolean ran(Strategy strategy) {
+    private boolean hasRun(Strategy strategy) {
         return rows.stream().anyMatch(row -> row.strategy() == strategy);
     }
 
     /** The number of different paths through the patch that these transitions took. */
-    private static long countPaths(Stream<Transition> hits) {
-        return hits.map(transition -> transition.reach().path()).distinct().count();
+    private static long countPaths(Stream<Transition> patchTransitions) {
+        return patchTransitions.map(transition -> transition.reach().path()).distinct().count();
     }
 
     /**
-     * Names the values of start states that were not tested. Either the budget has not reached them, or the search
-     * tried to build them and the kernel's pages never showed them, as when a THP is not granted.
+     * Names the values of start states that were not tested. A value is <em>unreached</em> if the budget has ended
+     * before the search tried it. A value is <em>unconfirmed</em> if the search tried to build it, but the kernel's
+     * pages never showed it. That happens, for example, if the kernel does not grant a THP.
      */
     private void describeValues(KernelSummary summary, List<Transition> transitions) {
         Set<Dimension.Value> unreached =
@@ -254,6 +257,7 @@ public record SearchReport(
             boolean observesStartState =
                     transition.after().depth() == 0 && !transition.pages().isEmpty();
             if (observesStartState) {
+                // start.tests(value) says whether the value can be confirmed from the observed pages.
                 start.values().stream().filter(start::tests).forEach(unconfirmed::add);
                 start.confirmedBy(transition.pages()).stream()
                         .filter(start::tests)
@@ -296,7 +300,7 @@ public record SearchReport(
                 .forEach(counter ->
                         summary.detail(Topic.SEARCHED, counter.label() + ": " + withCommas(counts.get(counter))));
         boolean couldRaceOnTwoCpus =
-                ran(Strategy.RACES) && corpus.kernels().features().has(Feature.TWO_CPUS);
+                hasRun(Strategy.RACES) && corpus.kernels().features().has(Feature.TWO_CPUS);
         if (depth == 0 && isFinished() && couldRaceOnTwoCpus && counts.get(Counter.ON_TWO_CPUS) == 0) {
             summary.background(Topic.SKIPPED, Feature.TWO_CPUS + ": not reached within the budget");
         }
@@ -342,14 +346,15 @@ public record SearchReport(
                 .mapToInt(transition -> callsSince(changed, transition.after()))
                 .max()
                 .orElseThrow();
-        // A failure may be the base's or private, so this says nothing about it.
+        // If a later call has failed, "without harm" is dropped, but the failure is not mentioned. It may be a bug of
+        // the base, or have to be kept private.
         String harm = later.stream().anyMatch(Transition::failed) ? "" : " without harm";
         return "followed" + harm + " by " + chains(later.size(), longest);
     }
 
     /**
-     * If the calls that lead to {@code state} pass through one of the {@code earlier} states, returns how many come
-     * after the first of those. Otherwise returns 0.
+     * If the calls that lead to {@code state} pass through one of the {@code earlier} states, returns the number of
+     * calls after the first such state. Otherwise returns 0.
      */
     private static int callsSince(Set<State> earlier, State state) {
         for (int depth = 0; depth < state.depth(); depth++) {

@@ -29,8 +29,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the patch), and turns the problems that it finds into test results.
  *
  * @param archive what the program adds to the initramfs
- * @param inBase whether the program is a selftest that the base has too. Many of those have cases that this guest
- *     cannot pass.
+ * @param inBase whether the program is a selftest that the base has too. Many selftests have cases that this guest
+ *     cannot pass on any kernel.
  */
 public record CompiledProgram(String name, byte[] archive, boolean inBase) {
     private static final int BYTES_PER_MEGABYTE = 1 << 20;
@@ -41,7 +41,7 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
     /** The extra memory of each NUMA node. Selftests use far more memory than a search. */
     private static final int EXTRA_MEGABYTES = 192;
 
-    /** The archive's size is added to the guest's memory in multiples of this. */
+    /** The archive's size is added to the guest's memory, rounded down to a multiple of this. */
     private static final int MEGABYTES_STEP = 8;
 
     /** The kernel parameters that reserve hugetlb pages, unless the user has given others. */
@@ -58,6 +58,7 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
             RunningProgram onBase = new RunningProgram(
                     name + " on the base", run.context(), /* showsOutput= */ false, System::nanoTime);
             try (Runner tested = new Runner(guestWithProgram(vm, initramfs));
+                    // Without a base this runner is never used, and so never boots.
                     Runner base = new Runner(guestWithProgram(baseVm == null ? vm : baseVm, initramfs))) {
                 ProgramJudge.Kernel patched = monitored(tested, running);
                 ProgramJudge.Kernel unpatched = baseVm == null ? null : monitored(base, onBase);
@@ -74,8 +75,9 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
     }
 
     /**
-     * Returns a result for each problem of the program, except those that the base has too. A result for the way the
-     * program ended is added if there is no other, or if the program was cut short and the others do not fail for it.
+     * Returns a result for each problem of the program, unless the base has the same problem. One more result says how
+     * the program ended. It is added in three cases: there is no other result, the program has hit a limit, or an
+     * excused failure has cut the program short.
      *
      * @param listed the signatures of the failures that a kernel without a base is known to have
      * @param accepted the user's {@code --baseline}
@@ -84,6 +86,7 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
         List<TestResult> tests = new ArrayList<>();
         for (ProgramJudge.Problem problem : judged.problems()) {
             TestResult test = VerdictTable.judge(new ProgramProblem(name, problem, judged, inBase, listed));
+            // With a base, a known problem gets only a note: see addResults. Without a base it keeps its result.
             if (!test.known() || judged.onBase() == null) {
                 tests.add(test);
             }
@@ -121,7 +124,8 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
         boolean withheld = report.withholdsAny();
         Path file = report.logFile(
                 withheld ? run.target().privateDirectory() : run.context().out());
-        return report.isAbridged() && run.failures().write(file, report.completeOutput(), withheld) ? file : null;
+        boolean isWritten = report.isAbridged() && run.failures().write(file, report.completeOutput(), withheld);
+        return isWritten ? file : null;
     }
 
     /** Adds the program's initramfs, more memory and a hugetlb pool to the config of a guest. */

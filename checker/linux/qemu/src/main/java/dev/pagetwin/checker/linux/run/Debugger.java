@@ -23,11 +23,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the calls that caused it. With {@code --gdb}, it also stops the guest before a call, and prints the command that
  * attaches gdb.
  *
- * <p>Several methods take a list of programs. These run in order in one boot; the last is the one of interest, and the
- * others only prepare the kernel's state.
+ * <p>Several methods take a list of programs. These run in order in one boot; the last program is being debugged, and
+ * the others only prepare the kernel's state.
  */
 public final class Debugger {
-    /** The source files of memory management. By default, those that the program runs get debug information. */
+    /**
+     * The source files of memory management. By default, each of these files gets debug information if the program runs
+     * code from it.
+     */
     private static final Pattern MM_SOURCES =
             Pattern.compile("(mm/.*|arch/arm64/(mm/.*|kernel/mte)|kernel/fork|fs/(userfaultfd|hugetlbfs/.*))\\.[cS]");
 
@@ -57,10 +60,11 @@ public final class Debugger {
         return existing;
     }
 
-    /** Replaces the list of calls in a failure's details by one that has the kernel log between the calls. */
+    /** Inserts the kernel log between the calls that are listed in a failure's details. */
     TestResult annotate(TestResult test, Bug bug) {
         Finding finding = bug.finding();
-        if (run.failures().of(bug).withheld(finding)) {
+        boolean mayBeSecurityBug = run.failures().of(bug).withheld(finding);
+        if (mayBeSecurityBug) {
             noteWithheld();
             return test;
         }
@@ -79,7 +83,7 @@ public final class Debugger {
         run.summary().line(Topic.SKIPPED, "the kernel log of a possible security bug");
     }
 
-    /** Runs programs, and returns the kernel log of the last. */
+    /** Runs programs, and returns the kernel log of the last program. */
     Recording record(List<Program> programs) {
         Recorder logRecorder = recorder();
         if (!logRecorder.readsLog()) {
@@ -109,12 +113,14 @@ public final class Debugger {
         if (gdb == null) {
             return;
         }
+        // Throws if --before names a call that the program does not have.
         gdb.check(programs.get(programs.size() - 1).calls().size());
         Recorder logRecorder = recorder();
+        // Stop before the call that --before names, or else before the failing call, or else before the first.
         int failing = failure == null ? 1 : logRecorder.record(programs).callOf(failure);
         int call = Objects.requireNonNullElse(gdb.before(), failing);
         List<String> commands = gdbCommands(gdb, logRecorder.functions(programs));
-        run.context().progress().at("booting for gdb", 0, 0);
+        run.context().progress().at("booting for gdb", /* steps= */ 0, /* max= */ 0);
         new GdbSession(run.target().vm(), logRecorder, commands, run.context().stop())
                 .run(programs, call, script -> announceStop(gdb, call, script));
     }
@@ -127,13 +133,14 @@ public final class Debugger {
                     Stopped before call %d; --before picks another. In a second terminal, run
                       %s
                     The run is exact only up to this stop. From here on, timers and races may differ.""".formatted(call, command));
-        run.context().progress().at("waiting for " + command, 0, 0);
+        run.context().progress().at("waiting for " + command, /* steps= */ 0, /* max= */ 0);
     }
 
     /**
      * Compiles debug information, and returns the gdb commands that load it.
      *
-     * @param functions the kernel functions that the programs run, which choose the files unless the user has
+     * @param functions the kernel functions that the programs run. Unless the user has named source files, the files of
+     *     these functions are compiled
      */
     private List<String> gdbCommands(DebugRequest.Gdb gdb, Set<Integer> functions) {
         BuiltTree tree = built;

@@ -31,8 +31,8 @@ import java.util.Objects;
  */
 public record FailurePages(KernelRun run) {
     /**
-     * Adds the pages to the result of a bug. A known bug is left as it is, and so is one whose details are withheld
-     * because it may be a security bug. The verdict never changes.
+     * Adds the pages to the result of a bug. The result is left as it is for a known bug, and for a possible security
+     * bug, whose details are withheld. The verdict never changes.
      */
     TestResult explain(TestResult test, Bug bug) {
         Finding finding = bug.finding();
@@ -52,6 +52,7 @@ public record FailurePages(KernelRun run) {
         if (run.base() == null && !run.context().html()) {
             return claim;
         }
+        // A broken claim is no failure of an oracle, so make up a failure at its call for the table and the report.
         Finding finding = new Finding(
                 breaking.program(), Failure.of(Failure.Kind.WRONG_RESULT, breaking.call(), claim.message()));
         StateTable table = read(finding, breaking.savedAfter());
@@ -59,7 +60,7 @@ public record FailurePages(KernelRun run) {
         if (!run.context().html()) {
             return explained;
         }
-        KernelCex cex = new KernelCex(run.features().release(), run.features().pageSize(), "", finding);
+        KernelCex cex = new KernelCex(run.features().release(), run.features().pageSize(), /* replay= */ "", finding);
         String page = KernelCexPage.ofClaim(cex, run.summary().patch(), table);
         return explained.withHtml(() -> page);
     }
@@ -77,8 +78,8 @@ public record FailurePages(KernelRun run) {
     }
 
     /**
-     * Gives a result its HTML report, if the user wants one. The report shows {@code cex}, which is {@code finding}
-     * perhaps with more details, such as source lines.
+     * Gives a result its HTML report, if the user wants one. The report shows {@code cex}, which describes the same
+     * failure as {@code finding}, but may have more details such as source lines.
      */
     public TestResult withPage(TestResult test, Finding finding, KernelCex cex) {
         if (!run.context().html()) {
@@ -96,7 +97,7 @@ public record FailurePages(KernelRun run) {
 
     /** Runs the program of a failure, and reads its pages on the tested kernel and, if there is one, on the base. */
     private StateTable read(Finding finding, int savedAfter) {
-        run.context().progress().at("reading the pages after each call", 0, 0);
+        run.context().progress().at("reading the pages after each call", /* steps= */ 0, /* max= */ 0);
         VmConfig vm = run.target().vm();
         VmConfig baseVm = run.target().base();
         Runner base = run.base();
@@ -111,7 +112,7 @@ public record FailurePages(KernelRun run) {
         boolean needsLayout = vm.layout().equals(Layout.NONE) && vm.monitored();
         return needsLayout
                 ? readStockKernel(finding, savedAfter, vm, stop)
-                : StateTable.read(finding, savedAfter, ShownKernel.of(run.runner(), vm), null, stop);
+                : StateTable.read(finding, savedAfter, ShownKernel.of(run.runner(), vm), /* base= */ null, stop);
     }
 
     /**
@@ -126,12 +127,14 @@ public record FailurePages(KernelRun run) {
             vmWithLayout = vm.withLayout(
                     withoutLayout.image().remembered(Layout.class, () -> StockLayout.read(withoutLayout)));
         } catch (Unsupported | GuestException | Runner.Crash e) {
+            // The layout cannot be read. Release the guest, which may have crashed, and read the pages without a
+            // layout. The table then gives the reason.
             withoutLayout.close();
             return StateTable.read(
-                    finding, savedAfter, new ShownKernel(withoutLayout, String.valueOf(e.getMessage())), null, stop);
+                    finding, savedAfter, new ShownKernel(withoutLayout, String.valueOf(e.getMessage())), /* base= */ null, stop);
         }
         try (Runner runner = new Runner(vmWithLayout)) {
-            return StateTable.read(finding, savedAfter, ShownKernel.of(runner, vmWithLayout), null, stop);
+            return StateTable.read(finding, savedAfter, ShownKernel.of(runner, vmWithLayout), /* base= */ null, stop);
         }
     }
 }

@@ -21,15 +21,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * each kernel. Designs (Java or C implementations that run on the model) can have columns too. This is
  * {@code linux run} with several {@code --kernel}, or with {@code --design}.
  *
- * <p>No kernel serves as the unpatched base of another. Any of them may be a release, so each is judged alone, and its
- * possible security bugs are kept private.
+ * <p>No kernel serves as the unpatched base of another. Any kernel may be a released kernel. So each is judged alone,
+ * and its possible security bugs are kept private.
  */
 public final class KernelComparison implements OpenKernel {
     /** The designs that get columns beside the kernels. */
     public interface DesignColumns {
         /**
-         * Runs tests, and adds their outcomes to the tables, which are keyed by the tests' names. The conclusion has
-         * the caveats.
+         * Runs tests, and adds their outcomes to the tables, which are keyed by the tests' names. Any caveats are
+         * returned as the conclusion of the run.
          */
         AddedColumns addTo(Map<String, JointTable> tables, List<Litmus> tests, RunContext context);
     }
@@ -80,6 +80,7 @@ public final class KernelComparison implements OpenKernel {
         if (!designResult.conclusion().isEmpty()) {
             summary.caveat("on the model, " + designResult.conclusion());
         }
+        // A gap is an outcome that a real kernel shows, and the model does not.
         if (tables.values().stream().anyMatch(JointTable::hasGaps)) {
             summary.caveat("pagetwin's model has a gap");
         }
@@ -91,11 +92,12 @@ public final class KernelComparison implements OpenKernel {
             String name, KernelTarget target, UserTests tests, Map<String, JointTable> tables, RunContext context) {
         RunContext namedContext = context.withProgress(OverallProgress.further(context, name));
         KernelSummary summary = new KernelSummary();
+        // Each table of outcomes becomes this kernel's column in the joint table of its test.
         summary.divertTables(table -> tables.computeIfAbsent(table.test().name(), test -> new JointTable())
                 .add(name, table));
         try {
             KernelRun.run(
-                    target, guests.runner(target.vm()), null, namedContext, summary, run -> tests.run(run, null, 1));
+                    target, guests.runner(target.vm()), /* base= */ null, namedContext, summary, run -> tests.run(run, /* built= */ null, /* share= */ 1));
         } finally {
             guests.release();
         }

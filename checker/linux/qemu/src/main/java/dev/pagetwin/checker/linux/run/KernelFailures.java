@@ -34,6 +34,7 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
 
     /** Returns a name for a failure's file: its title, and a hash that tells programs apart without revealing them. */
     public static String name(Finding finding) {
+        // The title is cut to 60 characters.
         return String.format(
                 Locale.ROOT,
                 "%.60s-%08x",
@@ -83,17 +84,19 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
     }
 
     /**
-     * Returns a copy for a failure that is not judged yet. With a base, such a failure is always withheld, since its
-     * program may crash the base however harmless it is on the patched kernel.
+     * Returns a copy for a failure that is not judged yet. With a base, this failure is always withheld: even if its
+     * program is harmless on the patched kernel, it may crash the base.
      */
     KernelFailures unjudged() {
         return target.base() == null ? this : new KernelFailures(target, kernel, context, Exposure.BUG_OF_BASE);
     }
 
     /**
-     * How much a bug may reveal. One that the patch is shown to cause is in no released kernel, and reveals nothing.
+     * How much a bug may reveal. A bug that the patch is shown to cause exists in no released kernel, and so reveals
+     * nothing.
      */
     private Exposure exposureOf(Bug bug) {
+        // isBaseCleared() means that the bug is new, and that nothing suggests that the base has it.
         boolean baseMayHaveRelatedBug = bug.isNew() && !bug.isBaseCleared();
         if (bug.harmsBase() || baseMayHaveRelatedBug) {
             return Exposure.BUG_OF_BASE;
@@ -125,7 +128,8 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
         Path file = path(finding, test.name() + Counterexamples.EXTENSION);
         boolean written = write(finding, file);
         if (withheld(finding)) {
-            // Not withCounterexample: the HTML report would copy the file.
+            // Do not attach the file with withCounterexample(), since the HTML report would then copy it to a public
+            // place.
             return written ? test.withDetail(Redaction.ADVICE + "\nwritten to " + file) : test;
         }
         if (!written) {
@@ -137,6 +141,7 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
     }
 
     private TestResult result(String name, Bug bug) {
-        return Redaction.result(name, bug, target.base() != null, exposure);
+        boolean hasBase = target.base() != null;
+        return Redaction.result(name, bug, hasBase, exposure);
     }
 }

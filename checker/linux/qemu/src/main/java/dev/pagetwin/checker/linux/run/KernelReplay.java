@@ -26,8 +26,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The command {@code linux replay} on a booted kernel. It runs counterexamples, which are files with a program of
  * system calls and the failure that it once showed, and reports for each whether it still fails.
  *
- * <p>If a patch is under test, the base (the kernel without the patch) is used in two ways. A failure is tried on it,
- * to tell whether it is new. And a file that passes is run on it, to tell whether the patch has fixed something.
+ * <p>If a patch is under test, the base (the kernel without the patch) is used in two ways. A failure is tried on the
+ * base, to tell whether the failure is new. A file that passes is also run on the base, to tell whether the patch has
+ * fixed something.
  *
  * <p>Some files record no failure, but a <em>behaviour change</em>: a value that differed between the two kernels in a
  * way that the specification allows.
@@ -72,7 +73,7 @@ public final class KernelReplay {
      * Replays and reports one input. If it passes, returns its failures on the base, which the series may have fixed.
      */
     private List<Finding> replayInput(KernelInput input, boolean strict, Debugger debugger) {
-        // Measure the coverage of this input alone: one that runs no changed code cannot show a fix.
+        // Measure the coverage of this input alone: an input that runs no changed code cannot show a fix.
         BitSet ranEarlier = (BitSet) runner.coverage().clone();
         runner.coverage().clear();
         Replayer.Result result = replayer.replay(input, Code.NONE);
@@ -80,6 +81,7 @@ public final class KernelReplay {
         boolean mayRunPatch = changed.isEmpty() || changed.intersects(runner.coverage());
         runner.coverage().or(ranEarlier);
 
+        // DIVERGED means that the replay has failed.
         if (result.end() == ReplayEnd.DIVERGED) {
             Finding failing = addFailures(input, result, debugger);
             debugger.stopForGdb(failing.programs(), failing.failure());
@@ -116,7 +118,8 @@ public final class KernelReplay {
 
     /**
      * Returns the calls and the kernel log of an input that has not failed. The text is empty if it could reveal a
-     * security bug of the base or, without a base, of the kernel on which the file was recorded.
+     * security bug. With a base, that is so if the input fails there in a way that must be withheld. Without a base, it
+     * is so if the failure that the file records is sensitive.
      */
     private String publicListing(KernelInput input, List<Finding> baseFailures, Debugger debugger) {
         Failure recorded = input.recordedFailure();
@@ -129,15 +132,17 @@ public final class KernelReplay {
     }
 
     /**
-     * Judges and reports the failures of one replay, up to the first new one. A known failure must not hide that one,
-     * and later ones are mostly its consequences. Returns the new failure, or else the first.
+     * Judges and reports the failures of one replay, up to the first new failure. It goes on past known failures, since
+     * they must not hide a new failure. Failures after a new failure are mostly its consequences. Returns the new
+     * failure, or else the first failure.
      */
     private Finding addFailures(KernelInput input, Replayer.Result result, Debugger debugger) {
         for (Finding finding : result.failures()) {
             Judgement judgement = run.judge().judge(finding, /* shrink= */ false);
             Bug bug = RaceStacks.addTo(run.asBug(judgement.finding(), judgement), runner, context.stop());
             TestResult test = debugger.annotate(run.failures().replayed(input.name(), bug), bug);
-            // The replay tries other timings of races and other injected faults if those of the file show nothing.
+            // If the program in the file shows nothing, the replay tries other delays for its races and other values of
+            // fail-nth. The failing program then differs from the file.
             boolean varied = input instanceof KernelInput.Calls calls
                     && !calls.cex().finding().programs().containsAll(finding.programs());
             if (varied) {
@@ -158,7 +163,7 @@ public final class KernelReplay {
         String patchedValue = Change.valueOn(runner.image(), change);
         String baseValue = base == null ? patchedValue : Change.valueOn(base.image(), change);
         ReplayedChange evidence =
-                new ReplayedChange(input.name(), change.failure(), patchedValue, baseValue, base != null, strict);
+                new ReplayedChange(input.name(), change.failure(), patchedValue, baseValue, /* hasBase= */ base != null, strict);
         TestResult test = VerdictTable.judge(evidence).withDetail(evidence.endedEarly() ? "" : listing);
         if (evidence.differs()) {
             summary.addComparison(List.of(test), strict);

@@ -48,10 +48,10 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The state of one command on a booted kernel. {@link #run} boots the kernel, probes its features, creates this record,
- * and passes it to the command: a search, a replay or the user's tests. The command adds results to the summary as it
- * goes, so that a failure of QEMU loses none. The collections in this record start empty, and are filled in the same
- * way.
+ * The state of one command on a booted kernel. {@link #run} boots the kernel, tests which features it has, creates this
+ * record, and passes it to the command: a search, a replay or the user's tests. The command adds results to the summary
+ * as it goes, so that a failure of QEMU loses none. The collections in this record start empty, and the command fills
+ * them too.
  *
  * @param summary receives the results and the lines of the report
  * @param runner runs programs on the kernel under test
@@ -100,9 +100,10 @@ public record KernelRun(
         KernelRun run = null;
         List<ExecutorError> errorsOfBase = null;
         try {
-            context.progress().at("booting", 0, 0);
+            context.progress().at("booting", /* steps= */ 0, /* max= */ 0);
             errorsOfBase = base == null ? null : base.bootErrors();
-            if (reportBootErrors(errorsOfBase, runner.bootErrors(), context, summary)) {
+            boolean hasBootRegression = reportBootErrors(errorsOfBase, runner.bootErrors(), context, summary);
+            if (hasBootRegression) {
                 return null;
             }
             checkGuest(target.vm(), runner, summary);
@@ -158,8 +159,9 @@ public record KernelRun(
     }
 
     /**
-     * Reports the requests of the executor (the test program in the guest) that failed at boot. Returns whether any
-     * that succeed on the base fail the run. Tests would then show only their consequences.
+     * Reports the requests of the executor (the test program in the guest) that failed at boot. A request that fails
+     * here but succeeds on the base is a regression. Returns whether this regression fails the run. No tests should run
+     * then, since they would only show its consequences.
      *
      * @param errorsOfBase the errors at the boot of the base; null without a base
      */
@@ -195,7 +197,9 @@ public record KernelRun(
         }
     }
 
-    /** If the guest was booted with special memory options, asks it which are in force, and notes those. */
+    /**
+     * If the guest was booted with special memory options, asks the guest which options are in force, and notes them.
+     */
     private static void reportMemoryOptions(VmConfig vm, Runner runner, KernelSummary summary) {
         if (MemoryOptions.anyIn(vm)) {
             runner.reset(Call.of(CallType.SETUP));
@@ -209,10 +213,12 @@ public record KernelRun(
     private static List<Signature> readBaseline(
             KernelTarget target, String release, RunContext context, KernelSummary summary) {
         Stream<Baseline> baselines = Stream.of(context.baseline());
+        // target.known() has the files of the default lists.
         // Compare by identity: an empty --baseline equals NONE, but must turn the default lists off.
         if (!target.known().isEmpty() && context.baseline() == Baseline.NONE) {
             List<Path> files = target.known();
             if (target.base() == null) {
+                // Keep only the lists of bugs that this release still has.
                 files = StockBaselines.unfixedIn(release, files);
                 String names = files.stream()
                         .map(file -> String.valueOf(file.getFileName()))
@@ -247,13 +253,14 @@ public record KernelRun(
     }
 
     /**
-     * Reports a bug that a search strategy has found, and writes its counterexample. A new bug is dropped if one that
+     * Reports a bug that a search strategy has found, and writes its counterexample. A new bug is dropped if a bug that
      * was reported earlier covers it.
      */
     public void report(Bug bug, String strategy) {
         if (bug.known() || reported.stream().noneMatch(seen -> seen.covers(bug))) {
             TestResult test = new FailurePages(this).explain(failures().found(bug), bug);
             boolean withheld = failures().of(bug).withheld(bug.finding());
+            // The attempts are the runs that triage has made to judge the bug.
             if (!bug.attempts().isEmpty()) {
                 summary.detail(Topic.TRIAGE, TriageLog.text(test.name(), bug.attempts(), withheld));
             }
@@ -310,15 +317,12 @@ public record KernelRun(
     }
 
     /**
-     * Returns a failure of the base, shrunk, if the patch fixes it, and otherwise null. It is fixed if this run has not
-     * met it on the patched kernel, and if the judge calls it new when the two kernels swap roles.
+     * Returns a failure of the base, shrunk, if the patch fixes it, and otherwise null. The failure is fixed if the
+     * patched kernel does not have it, and if a judge with the two kernels swapped calls it new.
      */
     private @Nullable Finding confirmFix(Finding baseFailure) {
         Runner unpatched = base;
-        if (unpatched == null
-                || !canShowFix(baseFailure)
-                || reported.stream().anyMatch(bug -> bug.finding().failure().sameAs(baseFailure.failure()))
-                || baseFailure.repeatedOn(runner) != null) {
+        if (unpatched == null || !canShowFix(baseFailure) || failsOnPatchedKernel(baseFailure)) {
             return null;
         }
         // The base takes the place of the tested kernel, and has no changed code.
@@ -338,6 +342,12 @@ public record KernelRun(
         return finding.programs().stream().noneMatch(program -> program.uses(Arg.RACE) || program.uses(Arg.KILL));
     }
 
+    /** Whether the patched kernel has shown this failure of the base earlier in the run, or shows it now. */
+    private boolean failsOnPatchedKernel(Finding baseFailure) {
+        return reported.stream().anyMatch(bug -> bug.finding().failure().sameAs(baseFailure.failure()))
+                || baseFailure.repeatedOn(runner) != null;
+    }
+    
     /** Returns the bug for a judged failure that was seen once. */
     Bug asBug(Finding finding, Judgement judgement) {
         return new Bug(finding.signature(), judgement, /* count= */ 1, judge.harmsBase(finding));

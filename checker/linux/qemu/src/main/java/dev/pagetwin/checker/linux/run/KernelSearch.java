@@ -53,7 +53,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Programs begin in a <em>start state</em>, which is a folio in a given condition, such as swapped out and shared. A
  * <em>transition</em> is one call made in one state. The <em>base</em> is the kernel without the patch under test. The
  * base's <em>index</em> records which transitions reach each kernel function, so that the search of a patch can begin
- * with those that reach the changed ones. {@link IndexCache} provides it. Budgets are counted in
+ * with the transitions that reach the changed functions. {@link IndexCache} provides the index. Budgets are counted in
  * <em>steps</em>, each the work of an average call.
  */
 public final class KernelSearch {
@@ -64,8 +64,8 @@ public final class KernelSearch {
     private static final double SEARCH_PROGRESS = 0.85;
 
     /**
-     * The corpus entries up to this rank become the run's samples. Together they take each known path through the
-     * changed functions.
+     * The corpus entries up to this rank become the run's sample programs. An entry's rank says how valuable its
+     * discovery was, with 0 as the best. Together these entries take each known path through the changed functions.
      */
     private static final int MAX_SAMPLE_RANK = 2;
 
@@ -73,13 +73,14 @@ public final class KernelSearch {
      * The additional inputs of a search on a source tree, as opposed to a kernel image.
      *
      * @param indexing null to search without an index
-     * @param features gives the features of the base, from those of the tested kernel
+     * @param features derives the features of the base from the features of the tested kernel
      * @param policy how differences in behaviour from the base are reported
-     * @param incomplete tells from the instructions that have run whether enough changed lines are left to extend the
-     *     search
-     * @param firstTransitions made before those of the index, each given as the state after its call
-     * @param sourceFunctions the names of the changed functions; without an index, the counterexamples that end in one
-     *     of them are replayed first
+     * @param incomplete gets the instructions that have run, and returns whether so many changed lines have not run
+     *     that the search should be extended
+     * @param firstTransitions transitions to make before the index's transitions, each given as the state after its
+     *     call
+     * @param sourceFunctions the names of the changed functions; without an index, the counterexamples whose last step
+     *     models one of these functions are replayed first
      */
     public record Tree(
             BuiltTree kernels,
@@ -99,7 +100,9 @@ public final class KernelSearch {
      */
     public record Indexing(SearchBudget budget, long stepsBefore) {}
 
-    /** A search that is ready to run or to continue. Its engine must be closed, which running it to its end does. */
+    /**
+     * A search that is ready to run or to continue. Its engine must be closed. Running the search to its end closes it.
+     */
     private record Search(Corpus corpus, List<StartState> starts, Scheduler scheduler, Engine engine) {}
 
     /** The saved seed, reused by {@code --resume}. */
@@ -148,7 +151,8 @@ public final class KernelSearch {
         Path resume = target.search().resume();
         // The results may show security bugs, so they go to a subdirectory that only the user can read.
         Store store = resume == null ? null : new Store(resume.resolve("private"), campaign, context.errors());
-        Seed earlier = store == null || target.search().seeded() ? null : store.read("seed", Seed.class);
+        boolean userGaveSeed = target.search().seeded();
+        Seed earlier = store == null || userGaveSeed ? null : store.read("seed", Seed.class);
         this.resumeStore = store;
         this.seed = earlier == null ? context.seed() : earlier.value;
         if (store != null) {
@@ -187,10 +191,10 @@ public final class KernelSearch {
     }
 
     /**
-     * Returns the search that gets the budget. Building the index costs more than that search, and most bugs show
-     * without it. So a short search without the index comes first. If it finds a new failure, it is returned, to be
-     * continued. Otherwise a new search starts from the index. The short search runs even if the index is cached, since
-     * the report must not depend on the cache.
+     * Returns the search that gets the budget. Building the index costs more than the search itself, and most bugs show
+     * without the index. So a short <em>early search</em> without the index comes first. If it finds a new failure, the
+     * early search is returned, and the caller continues it. Otherwise a new search starts from the index. The early
+     * search runs even if the index is cached, since the report must not depend on the cache.
      *
      * @param counterexamples the counterexamples to replay
      */
@@ -234,14 +238,14 @@ public final class KernelSearch {
             List<StartState> starts,
             Dice dice) {
         Set<Strategy> chosen = target.search().strategies();
-        // The index knows which counterexamples take no path of their own through the changed functions.
+        // A counterexample is redundant if, according to the index, it adds no path through the changed functions.
         Set<String> redundant = index != null && chosen.contains(Strategy.DIRECTED)
                 ? index.redundant(names(counterexamples), this::isChanged)
                 : Set.of();
         List<String> changedFiles = tree == null ? List.of() : tree.kernels.changedFiles();
 
-        // Without an index, the best guess is the counterexamples whose last step models a changed function. They get
-        // a share of their own, which comes first.
+        // Without an index, the best guess is the counterexamples whose last step models a changed function. These
+        // "related" counterexamples get their own share of the budget, and run first.
         boolean prefersRelated = index == null && chosen.contains(Strategy.REPLAY);
         Set<String> functions = tree != null && prefersRelated ? tree.sourceFunctions : Set.of();
         List<KernelInput> related = counterexamples.stream()
@@ -260,7 +264,8 @@ public final class KernelSearch {
             shares.add(0, plan.forRelated(related));
         }
         boolean isEarlySearch = tree != null && tree.indexing != null && tree.indexing.stepsBefore > 0 && index == null;
-        // With --fail-fast, the early search may end before the guests of a second thread would pay off.
+        // With --fail-fast, the early search may end soon. So it starts with one thread, since booting guests for more
+        // threads may not pay off.
         long stepsAlone = isEarlySearch && target.failFast() ? SearchBudget.BEFORE_SECOND_GUESTS : 0;
         return openEngine(plan, shares, stepsAlone);
     }
@@ -280,7 +285,8 @@ public final class KernelSearch {
     }
 
     /**
-     * The transitions to make first: those given with the tree, and those of the index that reach a changed function.
+     * The transitions to make first: {@link Tree#firstTransitions}, and then each transition of the index that reaches
+     * a changed function.
      */
     private List<State> seedTransitions(@Nullable Tree tree, @Nullable Index index) {
         List<State> seeds = new ArrayList<>();
@@ -297,6 +303,7 @@ public final class KernelSearch {
 
     /** Whether the patch changes a function of the base, by adding code to it or by deleting code from it. */
     private boolean isChanged(KernelFunction baseFunction) {
+        // patch().old() has the base's instructions that the patch changes or deletes.
         return changedFunctions.contains(baseFunction.name())
                 || baseFunction.has(campaign.patch().old());
     }
@@ -329,12 +336,12 @@ public final class KernelSearch {
     public void explore(ExploreRequest request, ChangeResults.Policy policy) {
         List<StartState> starts = request.starts(validStarts, new Dice(seed));
         SearchPlan plan = new SearchPlan(
-                new Corpus(kernels, /* indexing= */ false), starts, List.of(), List.of(), new Dice(seed));
+                new Corpus(kernels, /* indexing= */ false), starts, /* seeds= */ List.of(), /* counterexamples= */ List.of(), new Dice(seed));
         Search search = openEngine(plan, plan.forExplore(request.depth()), /* stepsAlone= */ 0);
         runAndReport(
                 search,
                 SearchBudget.UNLIMITED,
-                new Triage(run, /* failFast= */ true, executed -> false),
+                new Triage(run, /* failFast= */ true, /* needsMoreCoverage= */ executed -> false),
                 request.depth(),
                 policy);
     }

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * with this record too.
  *
  * @param vm the guest of the kernel under test
- * @param base the guest of the kernel without the patch under test, or null; a failure that it has too is not new
+ * @param base the guest of the kernel without the patch under test, or null; a failure that the base has too is not new
  * @param options the options that select this kernel, for the replay command
  * @param known the files that list this kernel's known failures, used unless the user gives {@code --baseline}
  * @param regressions the counterexamples that a check replays first
@@ -40,8 +40,8 @@ public record KernelTarget(
 
     @Override
     public RunResult check(UserTests tests, RunContext context) {
-        return run(context, run -> tests.runThenSearch(run, null, () -> new KernelSearch(run).check(null)), "")
-                .written(context, verbose);
+        Consumer<KernelRun> command = run -> tests.runThenSearch(run, /* built= */ null, () -> new KernelSearch(run).check(/* tree= */ null));
+        return runInNewGuests(context, command, /* passMessage= */ "").written(context, verbose);
     }
 
     @Override
@@ -68,31 +68,27 @@ public record KernelTarget(
     @Override
     public RunResult explore(ExploreRequest request, RunContext context) {
 
-        return run(context, run -> new KernelSearch(run).explore(request, ChangeResults.Policy.LENIENT), "")
-                .written(context, verbose);
+        Consumer<KernelRun> command = run -> new KernelSearch(run).explore(request, ChangeResults.Policy.LENIENT);
+        return runInNewGuests(context, command, /* passMessage= */ "").written(context, verbose);
     }
 
     @Override
     public RunResult replay(List<Path> files, DebugRequest debug, RunContext context) {
         List<KernelInput> inputs = files.stream().map(KernelInputs::read).toList();
         debug.check(inputs);
-        return run(
-                        context,
-                        run -> new KernelReplay(run)
-                                .replay(inputs, /* strict= */ false, new Debugger(run, debug, null)),
-                        "")
-                .listed();
+        Consumer<KernelRun> command = run -> new KernelReplay(run).replay(inputs, /* strict= */ false, new Debugger(run, debug, /* built= */ null));
+        return runInNewGuests(context, command, /* passMessage= */ "").listed();
     }
 
     @Override
     public RunResult shrink(Path file, RunContext context) {
         KernelInput.Calls calls = KernelInputs.readCalls(file);
-        return run(context, run -> new KernelShrink(run).shrink(calls, file), KernelShrink.SHRUNK)
+        return runInNewGuests(context, run -> new KernelShrink(run).shrink(calls, file), KernelShrink.SHRUNK)
                 .listed();
     }
 
     /** Runs a command in guests that are shut down afterwards. */
-    private KernelReport run(RunContext context, Consumer<KernelRun> command, String passMessage) {
+    private KernelReport runInNewGuests(RunContext context, Consumer<KernelRun> command, String passMessage) {
         try (Guests guests = new Guests()) {
             return runOn(guests, context, command, passMessage);
         }
@@ -106,7 +102,7 @@ public record KernelTarget(
     private KernelReport runOn(Guests guests, RunContext context, Consumer<KernelRun> command, String passMessage) {
         KernelSummary summary = new KernelSummary();
         try {
-            KernelRun.run(this, guests.runner(vm), null, context, summary, command);
+            KernelRun.run(this, guests.runner(vm), /* base= */ null, context, summary, command);
         } finally {
             guests.release();
         }

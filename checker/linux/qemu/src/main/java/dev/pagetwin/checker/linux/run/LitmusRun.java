@@ -50,16 +50,17 @@ final class LitmusRun {
         this.run = run;
         this.built = built;
         this.debugger = debugger;
-        this.triage = new Triage(run, /* failFast= */ true, executed -> false);
+        this.triage = new Triage(run, /* failFast= */ true, /* needsMoreCoverage= */ executed -> false);
         this.runnable = RunnableCases.of(
                 parsed,
                 run.features().pageSize(),
-                testCase -> whySkipped(testCase.program(), run.features(), built == null));
+                testCase -> whySkipped(testCase.program(), run.features(), /* isImage= */ built == null));
         this.test = runnable.test();
     }
 
     /** Returns why this kernel cannot run the program of a case, or null if it can. */
     private static @Nullable String whySkipped(Program program, Capabilities kernel, boolean isImage) {
+        // A feature that the program needs and the kernel lacks, or null.
         Feature missing = kernel.lacks(program);
         if (missing == null) {
             return kernel.fitsDisk(program.setup()) ? null : "the file is too large for the guest's disk";
@@ -70,7 +71,7 @@ final class LitmusRun {
 
     /**
      * Receives the results of one kernel's sweep, and shows its progress. Only the failures of the kernel under test
-     * are judged. Those of the base are just recorded, since the judge runs the base itself when it needs to.
+     * are judged. The failures of the base are just recorded, since the judge runs the base itself when it needs to.
      */
     private final class Watcher implements Sweep.Listener {
         private final boolean watchesBase;
@@ -83,8 +84,8 @@ final class LitmusRun {
         public void take(JobResult result) {
             if (watchesBase) {
                 for (JobResult.Failed failed : result.failures()) {
-                    triage.failsOnBase(
-                            new Finding(failed.program(), failed.ours().get(0))); // In this sweep, "ours" is the base.
+                    // ours() has the failures of the kernel that the sweep runs on, which here is the base.
+                    triage.failsOnBase(new Finding(failed.program(), failed.ours().get(0)));
                 }
             } else {
                 triage.judge(test.name(), result.failures());
@@ -98,6 +99,7 @@ final class LitmusRun {
                     .at(test.fileName() + (watchesBase ? " on the base, " : ", ") + activity, done, total);
         }
 
+        /** Whether the sweep should stop, because a new bug was found or the user has interrupted the run. */
         @Override
         public boolean requested() {
             return triage.endedEarly();
@@ -167,9 +169,10 @@ final class LitmusRun {
             OverallProgress.stage(run.context(), base == null ? share : share / 2);
             tested.run(test.cases(), exhaustive);
             if (base == null || baseVm == null || triage.endedEarly()) {
-                return new OutcomeTable<>(test, tested, null);
+                return new OutcomeTable<>(test, tested, /* base= */ null);
             }
-            // The other half of the share, as a part of what remains now.
+            // The base gets the other half of the share. A stage is given as a part of what remains, and (share / 2) /
+            // (1 - share / 2) equals share / (2 - share).
             OverallProgress.stage(run.context(), share / (2 - share));
             return new OutcomeTable<>(test, tested, sweepBase(baseVm, base, tested, exhaustive));
         }
@@ -177,12 +180,13 @@ final class LitmusRun {
 
     /** Runs the test on the base, and confirms its differences from the {@code tested} kernel. */
     private Sweep sweepBase(VmConfig vm, Runner base, Sweep tested, boolean exhaustive) {
-        try (Engine engine = withDiskCache(vm, openEngine(vm, base, null, null))) {
+        try (Engine engine = withDiskCache(vm, openEngine(vm, base, /* baseVm= */ null, /* base= */ null))) {
             Sweep unpatched = new Sweep(
                     base, run.features(), engine, new Watcher(/* watchesBase= */ true), /* checksLeaks= */ false);
             unpatched.run(test.cases(), exhaustive);
             if (!exhaustive) {
-                // Each sweep was only a sample, so each looks for the outcomes that only the other has seen.
+                // Each sweep has tried only a sample of the preemption points, and may have missed an outcome by
+                // chance. So each sweep now looks for the outcomes that only the other sweep has seen.
                 unpatched.lookFor(tested);
                 tested.lookFor(unpatched);
             }
@@ -198,13 +202,18 @@ final class LitmusRun {
      * patch, and the base stays the same.
      */
     private Engine withDiskCache(VmConfig base, Engine engine) {
+        // The campaign is the key of the cache. It describes the base alone, with the code that the patch changes in
+        // it.
         Patch oldCode = new Patch(Code.NONE, Code.NONE, Code.of(base.changedCode()));
-        Campaign campaign = new Campaign(base, null, run.features(), oldCode);
+        Campaign campaign = new Campaign(base, /* base= */ null, run.features(), oldCode);
         Store store = new Store(Directories.parent(base.image()), campaign, run.summary()::reportFileError);
         return new Journal(store, engine, run.context().stop());
     }
 
-    /** Returns an engine that runs jobs in the guests of {@code runner}, which are released for that. */
+    /**
+     * Returns an engine that runs jobs on the kernel of {@code runner}. The run's guests are released first, so that
+     * the engine can reuse them.
+     */
     private Engine openEngine(VmConfig vm, Runner runner, @Nullable VmConfig baseVm, @Nullable Runner base) {
         run.releaseVms();
         Campaign campaign = new Campaign(vm, baseVm, run.features(), Patch.NONE);

@@ -6,8 +6,8 @@ import dev.pagetwin.checker.common.result.RunContext;
 /**
  * Combines the progress of all stages of a run into one percentage, which never goes backwards.
  *
- * <p>Which stages will run is not known in advance. So each one calls {@link #stage} to claim a share of what is left.
- * For example, a stage that claims 0.5 when the run is at 40 % moves the bar from 40 % to 70 % as it reports its own
+ * <p>Which stages will run is not known in advance. So each stage calls {@link #stage} to take a share of what is left.
+ * For example, a stage that takes 0.5 when the run is at 40 % moves the bar from 40 % to 70 % as it reports its own
  * progress.
  */
 public final class OverallProgress implements Progress {
@@ -60,7 +60,7 @@ public final class OverallProgress implements Progress {
     /** The progress of work whose length is not known. It shows no percentage. */
     public static Progress unmeasured(RunContext context, String name) {
         Progress display = displayOf(context);
-        return (activity, done, total) -> display.at(name + ", " + activity, 0, 0);
+        return (activity, done, total) -> display.at(name + ", " + activity, /* steps= */ 0, /* max= */ 0);
     }
 
     /** The display behind a context's progress, without any overall measure in between. */
@@ -94,7 +94,9 @@ public final class OverallProgress implements Progress {
     public synchronized void at(String activity, long done, long total) {
         double advance = total == 0 ? 0 : stageLength * Math.min(done, total) / total;
         position = Math.max(position, stageStart + advance);
-        // A total of 0 hides the percentage. It could be far off during work of unknown length, which may be the last.
-        display.at(activity, (long) (SCALE * position), total > 1 ? SCALE : 0);
+        // During work of unknown length the percentage could be far off, since that work may be the last of the run.
+        // Passing a total of 0 hides the percentage.
+        boolean hasKnownLength = total > 1;
+        display.at(activity, (long) (SCALE * position), hasKnownLength ? SCALE : 0);
     }
 }

@@ -37,22 +37,18 @@ public final class Selftests {
         this.summary = summary;
     }
 
-    /**
-     * Whether a program is a selftest of the tree that exists without the series too. A new file has no earlier text.
-     */
+    /** Whether a program is a selftest of the tree that exists without the series too. */
     static boolean isInBase(UserProgram program, List<Series.FileChange> changes) {
-        return program.tree() != null
-                && changes.stream()
-                        .noneMatch(file ->
-                                file.before().isEmpty() && program.file().equals(Path.of(file.path())));
+        boolean isSelftest = program.tree() != null;
+        return isSelftest && changes.stream().noneMatch(change -> createsFileOf(program, change));
     }
 
     /**
      * Compiles the changed selftests. The summary names each changed file of the selftests that does not run.
      *
-     * @param named the programs that run anyway, maybe with arguments
+     * @param named the programs that the user has named. They run anyway, perhaps with arguments, and so are left out
      * @param build compiles a program in one version of the tree
-     * @throws BadInput if the series is why one does not compile
+     * @throws BadInput if a selftest does not compile, and the series is the cause
      */
     public static List<CompiledProgram> of(
             Path tree,
@@ -63,6 +59,7 @@ public final class Selftests {
         Selftests selftests = new Selftests(series, build, summary);
         Set<Path> namedFiles = named.stream().map(UserProgram::file).collect(Collectors.toSet());
         for (Series.FileChange change : series.changes()) {
+            // A source file or script among the selftests. A file that the series deletes has no text afterwards.
             boolean isTestCode = change.path().matches(UserProgram.SELFTESTS + ".*\\.([chS]|sh|py)")
                     && !change.after().isEmpty();
             if (isTestCode && !namedFiles.contains(Path.of(change.path()))) {
@@ -72,6 +69,11 @@ public final class Selftests {
         return selftests.programs;
     }
 
+    /** Whether a change creates the source file of a program. A new file has no earlier text. */
+    private static boolean createsFileOf(UserProgram program, Series.FileChange change) {
+        return change.before().isEmpty() && program.file().equals(Path.of(change.path()));
+    }
+    
     private void add(UserProgram program, Series.FileChange change) {
         if (OTHER_ARCHITECTURE.matcher(change.path()).find()) {
             skip(program, "for another architecture");

@@ -52,7 +52,7 @@ record SweptTest(
     /** The source lines before and after a preemption, if neither is known. */
     private static final List<String> UNKNOWN_LINES = List.of("", "");
 
-    /** How many memory accesses on either side of a preemption are searched for one in mm's own code. */
+    /** How many memory accesses on either side of a preemption are searched for an access in mm's own code. */
     private static final int ACCESSES_NEAR = 400;
 
     /** Adds the test's results. {@code skipped} says which cases have not run. */
@@ -68,7 +68,7 @@ record SweptTest(
         TestResult detailed = verdict.withDetail(String.join("\n", detail(bug, skipped)));
         boolean attachesTable = summary.showsTables() && !triage.withholdsAny();
         summary.show(attachesTable ? detailed.withOutcomes(table.forReports()) : detailed);
-        // A new bug ends the runs early, so after one only the claims that have definitely failed are reported.
+        // A new bug ends the runs early, so after a new bug only the claims that have definitely failed are reported.
         for (TestResult claim : claims) {
             if (bug == null || claim.isNewFailure()) {
                 summary.add(claim);
@@ -116,7 +116,7 @@ record SweptTest(
         return VerdictTable.judge(new BugInLitmusTest(test().name(), bug, signature));
     }
 
-    /** Reports whether the outcomes differ from those of the kernel without the patch. */
+    /** Reports whether the patched and the unpatched kernel have different outcomes. */
     private void addComparison() {
         UserTests.Built tree = built;
         boolean strict = tree != null && tree.kernels().noFunctionalChange();
@@ -144,7 +144,8 @@ record SweptTest(
             lines.addAll(run.summary().present(table));
             ClaimCheck.witnessesIn(table).forEach(witness -> lines.addAll(Wrap.words("  - ", witness)));
         }
-        for (String statement : hidesCounts() ? skipped : report().extent(skipped, idleSettings())) {
+        List<String> whatWasTested = hidesCounts() ? skipped : report().extent(skipped, ineffectiveSettings());
+        for (String statement : whatWasTested) {
             lines.addAll(Wrap.words("  - ", statement));
         }
         if (bug != null && !run.failures().of(bug).withheld(bug.finding())) {
@@ -161,7 +162,7 @@ record SweptTest(
 
     /**
      * Writes the table to a private file, and returns the lines that point to it. The table lists the cases that pass,
-     * and so reveals the one with a possible security bug.
+     * and so reveals which case has a possible security bug.
      */
     private List<String> writePrivately(List<String> tableLines) {
         String text = String.join("\n", tableLines) + "\n";
@@ -172,8 +173,11 @@ record SweptTest(
         return List.of("  A run has a possible security bug, so the outcomes are in", "  " + file);
     }
 
-    /** The settings that had no effect. Naming their cases could give away the case with a possible security bug. */
-    private List<String> idleSettings() {
+    /**
+     * Notes on the settings of the test that had no effect. They are left out if a run has a possible security bug,
+     * since the cases that they name could give away which case has it.
+     */
+    private List<String> ineffectiveSettings() {
         return triage.withholdsAny() ? List.of() : IdleSettings.of(test(), table.tested(), run.runner());
     }
 
@@ -198,21 +202,24 @@ record SweptTest(
         if (tree == null) {
             return UNKNOWN_LINES;
         }
-        // The second thread must exist while the call runs alone too, since it changes which pages are free.
+        // The accesses are recorded while the call runs alone. The racing thread must exist in that run too, since
+        // creating it changes which pages are free. Race.FIRST_RACE has the calls that create it.
         Program threaded = new Program(program.setup(), Race.FIRST_RACE).then(program.calls());
         PreemptionPoints points = PreemptionPoints.of(run.runner(), threaded, index + Race.FIRST_RACE.size());
         int delay = program.calls().get(index).get(Arg.DELAY);
         if (points == null) {
             return UNKNOWN_LINES;
         }
-        // The accesses are keyed by the delay at which they happen. Their recording may have ended before this one.
+        // The accesses are keyed by the delay at which they happen. The recording may have ended before the delay of
+        // this race.
         if (!points.complete() && points.accesses().higherKey(delay) == null) {
             return UNKNOWN_LINES;
         }
         List<Integer> before = new ArrayList<>();
         List<Integer> after = new ArrayList<>();
-        points.accesses().headMap(delay, true).values().forEach(before::addAll);
-        points.accesses().tailMap(delay, false).values().forEach(after::addAll);
+        points.accesses().headMap(delay, /* inclusive= */ true).values().forEach(before::addAll);
+        points.accesses().tailMap(delay, /* inclusive= */ false).values().forEach(after::addAll);
+        // Both lists must start with the access that is nearest to the preemption.
         Collections.reverse(before);
         Stacks stacks = tree.kernels().stacks();
         return List.of(nearestInMm(stacks, before), nearestInMm(stacks, after));

@@ -37,8 +37,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code --fail-fast} at the first new bug. {@link LitmusRun} calls {@link #judge} and {@link #report} directly,
  * without a scheduler.
  *
- * <p>Work is counted in steps, each the cost of an average call. In a job's failure, {@code ours} are the failures of
- * the kernel under test, and {@code theirs} is that of the base.
+ * <p>Work is counted in steps, each the cost of an average call. A job reports each failing program as a
+ * {@link JobResult.Failed}. Its {@code ours()} lists the program's failures on the kernel under test, and its
+ * {@code theirs()} is the program's failure on the base, if any.
  */
 final class Triage implements Scheduler.Listener {
     /** The share of the remaining progress bar that an extension of the search takes. */
@@ -48,7 +49,10 @@ final class Triage implements Scheduler.Listener {
     private final RunContext context;
     private final boolean failFast;
 
-    /** Tells from the instructions that have run whether enough changed lines are left to extend the search. */
+    /**
+     * Gets the instructions that have run, and returns whether so many changed lines have not run that the search
+     * should be extended.
+     */
     private final Predicate<BitSet> needsMoreCoverage;
 
     private final InterimFiles interimFiles;
@@ -58,7 +62,7 @@ final class Triage implements Scheduler.Listener {
     /** The name of the strategy that found each bug. */
     private final Map<Finding, String> foundBy = new HashMap<>();
 
-    /** The first of each kind of failure that only the base has shown. */
+    /** The failures that only the base has shown. For each kind and subject, the first is kept. */
     private final Map<Failure.Identity, Finding> baseFailures = new LinkedHashMap<>();
 
     private Extension extension = new Extension();
@@ -66,7 +70,7 @@ final class Triage implements Scheduler.Listener {
     /** Gives the number of steps whose results {@code --resume} has taken from disk so far. */
     private LongSupplier reusedSteps = () -> 0;
 
-    /** The value of that number when the clock was last read. */
+    /** The value of {@link #reusedSteps} when the clock was last read. */
     private long lastReusedSteps;
 
     /** The {@code System.nanoTime} from which the time of {@code --for} is counted. */
@@ -99,13 +103,14 @@ final class Triage implements Scheduler.Listener {
         boolean completed = false;
         try {
             scheduler.run(engine, budget, this);
-            context.progress().at("confirming differences", 0, 0);
+            context.progress().at("confirming differences", /* steps= */ 0, /* max= */ 0);
             Comparison comparison = endedEarly() ? null : Comparison.of(corpus, context.stop());
             if (comparison != null) {
                 judge(Strategy.DIRECTED.toString(), comparison.failures());
             }
             completed = true;
-            // An interrupt leaves differences unconfirmed, which must not read as none.
+            // An interrupt leaves differences unconfirmed. Return null then, so that the report does not claim that
+            // there are no differences.
             return context.stop().requested() ? null : comparison;
         } finally {
             // The lines that have run count even if QEMU fails.
@@ -116,7 +121,8 @@ final class Triage implements Scheduler.Listener {
 
     /**
      * Runs the first steps of a search, and returns whether a new failure or an interrupt has decided the run. The
-     * engine stays open, and the bugs wait for {@link #run}, unless QEMU fails.
+     * engine stays open, and the bugs are reported later by {@link #run}. If QEMU fails, though, the engine is closed
+     * and the bugs are reported at once.
      */
     boolean decidesWithin(long steps, Corpus corpus, Scheduler scheduler, Engine engine) {
         begin(engine);
@@ -185,6 +191,7 @@ final class Triage implements Scheduler.Listener {
                 hasNewBug = newBug() != null;
             }
         }
+        // Stop showing the judge's progress: see showJudging.
         run.judge().watch(activity -> {});
         run.releaseVms();
         return Subject.steps(run.cost() - before);
@@ -202,19 +209,19 @@ final class Triage implements Scheduler.Listener {
      * and the judge needs to see only the first.
      */
     private boolean repeatsKnownBug(JobResult.Failed failure) {
-        Finding ours = new Finding(failure.program(), failure.ours().get(0));
-        Finding theirs = failure.theirs();
-        boolean sameOnBase = theirs != null
-                && theirs.failure().sameAs(ours.failure())
-                && theirs.failure().call() == ours.failure().call()
-                && (theirs.failure().crashed() || !ours.failure().crashed());
-        // If a program has several failures, a known first one (such as a leak) must not hide the others.
+        Finding onTested = new Finding(failure.program(), failure.ours().get(0));
+        Finding onBase = failure.theirs();
+        boolean sameOnBase = onBase != null
+                && onBase.failure().sameAs(onTested.failure())
+                && onBase.failure().call() == onTested.failure().call()
+                && (onBase.failure().crashed() || !onTested.failure().crashed());
+        // If a program has several failures, a known first failure (such as a leak) must not hide the other failures.
         boolean soleFailureWithoutBase = run.base() == null && failure.ours().size() == 1;
         if (!soleFailureWithoutBase && !sameOnBase) {
             return false;
         }
         return bugs.all().stream()
-                .anyMatch(bug -> bug.known() && bug.signature().covers(ours.signature()));
+                .anyMatch(bug -> bug.known() && bug.signature().covers(onTested.signature()));
     }
 
     /** Records a failure that only the base has shown. The patch may have fixed it. */
@@ -228,7 +235,7 @@ final class Triage implements Scheduler.Listener {
         return List.copyOf(baseFailures.values());
     }
 
-    /** Whether a failure of either kernel may be a security bug of a released one. */
+    /** Whether a failure of either kernel may be a security bug of a released kernel. */
     boolean withholdsAny() {
         return bugs.all().stream().anyMatch(bug -> run.failures().of(bug).withheld(bug.finding()))
                 || baseFailures().stream().anyMatch(finding -> Redaction.withholds(finding));
@@ -268,6 +275,7 @@ final class Triage implements Scheduler.Listener {
         BitSet executed = (BitSet) corpus.total().coverage().clone();
         executed.or(run.runner().coverage());
         boolean unconfirmed = bugs.all().stream().anyMatch(bug -> !bug.known() && !bug.isNew());
+        // Why the search should go on, or null if there is no reason.
         String reason = extension.reason(corpus, unconfirmed, needsMoreCoverage.test(executed));
         if (hasNewBug || reason == null) {
             return false;

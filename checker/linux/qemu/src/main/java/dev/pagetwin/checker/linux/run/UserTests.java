@@ -34,7 +34,7 @@ public record UserTests(
         List<Litmus> litmus, boolean exhaustive, List<UserProgram> programs, List<CompiledProgram> compiled) {
     public static final UserTests NONE = new UserTests(List.of(), /* exhaustive= */ false, List.of(), List.of());
 
-    /** The message of a PASS of {@code run}. */
+    /** The message of {@code linux run} if all tests pass. */
     public static final String PASSED = "no new failure";
 
     /** The part of the progress that the tests take if a search follows. */
@@ -69,7 +69,7 @@ public record UserTests(
         if (exhaustive && litmus.stream().noneMatch(Litmus::sweepsDelay)) {
             throw new BadInput("--exhaustive: has no effect without a litmus test that has delay=*");
         }
-        return new UserTests(litmus, exhaustive, programs, List.of());
+        return new UserTests(litmus, exhaustive, programs, /* compiled= */ List.of());
     }
 
     /** These tests with {@code --exhaustive} as given, even if it has no effect on them. */
@@ -83,7 +83,7 @@ public record UserTests(
      * @throws BadInput with the compiler's error
      */
     public UserTests compile(ProgramBuilder builder) {
-        return compile(builder, List.of(), List.of());
+        return compile(builder, /* changes= */ List.of(), /* selftests= */ List.of());
     }
 
     /** Compiles the programs for a series, and adds its selftests. */
@@ -116,13 +116,14 @@ public record UserTests(
             new LitmusRun(run, built, debugger, litmus.get(i)).run(exhaustive, share / testsLeft);
         }
         if (built != null && !compiled.isEmpty()) {
-            ProgramReport.addressSpaceLimit(
-                            Directories.text(built.kernels().patched().config()))
+            String config = Directories.text(built.kernels().patched().config());
+            ProgramReport.addressSpaceLimit(config)
                     .ifPresent(note -> run.summary().line(Topic.NOTE, note));
         }
         BitSet ranOnBase = built == null ? new BitSet() : built.ranOnBase();
         for (int i = 0; i < compiled.size() && !run.context().stop().requested(); i++) {
-            ranOnBase.or(compiled.get(i).run(run));
+            BitSet baseInstructions = compiled.get(i).run(run);
+            ranOnBase.or(baseInstructions);
         }
     }
 

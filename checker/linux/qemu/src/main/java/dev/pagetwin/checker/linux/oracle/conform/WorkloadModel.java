@@ -187,7 +187,7 @@ final class WorkloadModel {
             return new State(after, /* implementation= */ null);
         }
         reference.run(op);
-        // adopted() takes over into the specification's state what it leaves to the implementation.
+        // adopted() copies into the specification's state the dirty bits that contpte has spread over a block.
         return new State(reference.adopted(after), kernel.snapshot());
     }
 

@@ -19,8 +19,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * way on the same kernel.
  *
  * <p>Triage also uses a finding as a question. It derives a <i>variant</i> with other programs ({@link #with},
- * {@link #alone}), whose failure is then only expected. It runs the variant ({@link #runOn}), and looks for the failure
- * in the outcome ({@link #in}). The <i>base</i> is the kernel without the patch, and {@code tested} has the patch.
+ * {@link #alone}), and asks whether these programs fail in the same way. So in a variant, the failure is only expected.
+ * It runs the variant ({@link #runOn}), and looks for the failure in the outcome ({@link #in}). The <i>base</i> is the
+ * kernel without the patch, and {@code tested} has the patch.
  *
  * <p>A <i>leak reading</i> is one look at the kernel's leak counters while the programs are repeated; see
  * {@link Runner#check}.
@@ -38,8 +39,8 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Runs programs on both kernels, and returns their first regression or null. The calls after it are dropped, since
-     * they may show a bug of the base.
+     * Runs programs on both kernels, and returns their first regression or null. The calls after the regression are
+     * dropped, since they may show a bug of the base.
      */
     public static @Nullable Finding regression(Runner tested, Runner base, List<Program> earlier, Program program) {
         Outcome patched = tested.run(earlier, program, /* profile= */ false);
@@ -69,7 +70,10 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return new Finding(earlier.subList(0, last), programs().get(last), failure);
     }
 
-    /** Returns a variant whose first programs are replaced by those of {@code start}. This undoes {@link #through}. */
+    /**
+     * Returns a variant in which the programs of {@code start} replace as many programs at the beginning. So a caller
+     * can cut off a part with {@link #through}, change it, and put it back.
+     */
     public Finding startingWith(Finding start) {
         List<Program> programs = new ArrayList<>(programs());
         // This overwrites the first entries, and leaves the others.
@@ -79,7 +83,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
 
     /**
      * Returns this finding without the calls after the failing one, which cannot have caused it. All calls stay if the
-     * failure names no call, or if the kernel has crashed, since any call may have caused that.
+     * failure names no call, or if the kernel has crashed, since any call may have caused the crash.
      */
     public Finding cut() {
         return failure.call() == 0 || failure.crashed() ? this : with(ProgramSlice.through(program, failure.call()));
@@ -90,10 +94,12 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * is new, and this returns a finding for it. Otherwise returns null.
      */
     public @Nullable Finding findNewCrash(Runner tested, Runner base) {
+        // A failure with a crash report, which was itself found by another oracle than the crash oracles.
         boolean isFollowedByCrash = failure.crashed() && !failure.source().inKernel();
         if (!isFollowedByCrash) {
             return null;
         }
+        // Null if the base does not have the wrong value.
         Finding onBase = in(base.run(earlier, program, /* profile= */ false));
         if (onBase == null || onBase.failure.crashed()) {
             return null;
@@ -110,15 +116,20 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Returns how many leak readings the runs of this finding's variants need. A crash that names no call may come only
-     * in the leak check. If a trial run shows it without that check, the answer is 0, which is far cheaper.
+     * Returns how many leak readings the runs of this finding's variants need. A crash that names no call may need the
+     * leak check to appear. This method tries a run without the leak check. If that run crashes too, it returns 0,
+     * which makes all later runs far cheaper.
      */
     public int leakReadingsNeededOn(Runner runner) {
-        boolean crashesWithoutLeakCheck = isCrashWithoutCall() && in(runOn(runner, /* leakReadings= */ 0)) != null;
+        boolean crashesWithoutLeakCheck = isCrashWithoutCall() && isShownIn(runOn(runner, /* leakReadings= */ 0));
         return crashesWithoutLeakCheck ? 0 : Runner.FEW_LEAK_READINGS;
     }
 
-    /** Whether the failure is a crash or a broken TLB rule that is tied to no call. */
+    private boolean isShownIn(Outcome outcome) {
+        return in(outcome) != null;
+    }
+    
+    /** Whether the failure is a crash or a broken TLB rule that belongs to no call. */
     private boolean isCrashWithoutCall() {
         return failure.source().inKernel() && failure.call() == 0;
     }
@@ -130,8 +141,8 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      */
     public Outcome runOn(Runner runner, int leakReadings) {
         // A failure at a call shows without the leak check.
-        return failure.call() == 0 && leakReadings > 0
-                ? runner.check(earlier, program, leakReadings)
+        boolean needsLeakCheck = failure.call() == 0 && leakReadings > 0;
+        return needsLeakCheck ? runner.check(earlier, program, leakReadings)
                 : runner.run(earlier, program, /* profile= */ false);
     }
 
@@ -166,8 +177,8 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Looks for the expected failure in an outcome of these programs. Returns a finding with the failure as that
-     * outcome has it, perhaps at another call, or null if it has no such failure.
+     * Looks for the expected failure in an outcome of these programs. Returns a finding with the outcome's own version
+     * of the failure, which may be at another call. Returns null if the outcome does not have the failure.
      */
     public @Nullable Finding in(Outcome outcome) {
         if (!outcome.program().equals(program)) {
@@ -187,20 +198,22 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Whether a kernel has really fixed this failure. It must run the program to its end, and up to the failure its
-     * calls must have the same results as on the failing kernel. A kernel that refuses the calls never gets to the bug.
+     * Whether a kernel has really fixed this failure. The fixed kernel must run the program to its end. The calls
+     * before the failure must also have the same results as on the failing kernel. Otherwise a kernel that merely
+     * refuses these calls, and so never gets to the bug, would count as fixed.
      */
     public boolean completesAlikeOn(Runner fixed, Runner failing) {
         Outcome after = fixed.run(earlier, program, /* profile= */ false);
         Trace before = failing.run(earlier, program, /* profile= */ false).trace();
-        int calls = failure.call() == 0 ? program.calls().size() : failure.call() - 1;
-        for (int number = 1; number <= calls; number++) {
+        int callsBeforeFailure = failure.call() == 0 ? program.calls().size() : failure.call() - 1;
+        for (int number = 1; number <= callsBeforeFailure; number++) {
             Trace.Completion was = before.completion(number);
             Trace.Completion now = after.trace().completion(number);
             if (was != null && now != null && !endAlike(was, now)) {
                 return false;
             }
         }
+        // A failure that names no call may come from the leak check, so that check must work on the fixed kernel.
         return after.completed() && (failure.call() > 0 || checksLeaksAlike(fixed, failing));
     }
 
@@ -231,8 +244,8 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Whether a kernel has the same failure at the same call, and at least as badly: it must leak as much, and crash if
-     * this failure has a crash.
+     * Whether a kernel has the same failure at the same call, and at least as badly: the kernel must leak at least as
+     * much, and must crash if this failure includes a crash.
      */
     public boolean failsAlikeOn(Runner runner) {
         return failsAlikeOn(runner, Runner.FEW_LEAK_READINGS);

@@ -14,8 +14,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * here.
  *
  * <p>Any patch shifts timer ticks, race windows and page frames. So the test is run again in <i>variants</i> that shift
- * them too. The patch is the cause of a difference only if the base shows it in no variant, and the patched kernel
- * shows it in enough of them.
+ * these things on purpose. The patch is the cause of a difference only if the base shows it in no variant, and the
+ * patched kernel shows it in enough of them.
  */
 public final class Noise {
     private Noise() {}
@@ -67,7 +67,8 @@ public final class Noise {
     public static <V extends Object> Decision<V> decide(
             Stream<V> variants, Function<V, Sighting> onBase, Predicate<V> onPatched, int repeats, Stop stop) {
         List<V> tried = new ArrayList<>();
-        // The stream is lazy, so this stops at the first variant in which the difference is not absent from the base.
+        // Run the variants on the base until it shows the difference or gives no answer. The stream is lazy, so no
+        // later variant runs, and the last element of "tried" is the deciding variant.
         Sighting sighting = variants.map(variant -> {
                     tried.add(variant);
                     return stop.requested() ? Sighting.UNKNOWN : onBase.apply(variant);
@@ -77,29 +78,29 @@ public final class Noise {
                 .orElse(Sighting.ABSENT);
         return switch (sighting) {
             case SHOWN -> new Decision<V>(Cause.BASE, tried.get(tried.size() - 1), tried.size());
-            case UNKNOWN -> new Decision<V>(Cause.UNKNOWN, null, tried.size() - 1);
-            case ABSENT -> new Decision<V>(repeat(tried, onPatched, repeats, stop), null, tried.size());
+            case UNKNOWN -> new Decision<V>(Cause.UNKNOWN, /* witness= */ null, tried.size() - 1);
+            case ABSENT -> new Decision<V>(repeatOnPatched(tried, onPatched, repeats, stop), /* witness= */ null, tried.size());
         };
     }
 
-    /** Decides a difference that need not repeat in any variant, such as a crash: a correct kernel never has one. */
+    /** Decides a difference that need not repeat in any variant, such as a crash: a correct kernel never crashes. */
     public static <V extends Object> Decision<V> decide(Stream<V> variants, Function<V, Sighting> onBase, Stop stop) {
-        return decide(variants, onBase, variant -> true, 0, stop);
+        return decide(variants, onBase, /* onPatched= */ variant -> true, /* repeats= */ 0, stop);
     }
 
     /**
      * Runs variants on the patched kernel until enough of them have shown the difference, or too few are left for that.
      */
-    private static <V extends Object> Cause repeat(List<V> variants, Predicate<V> onPatched, int repeats, Stop stop) {
-        int missing = repeats;
-        for (int next = 0; missing > 0 && missing <= variants.size() - next; next++) {
+    private static <V extends Object> Cause repeatOnPatched(List<V> variants, Predicate<V> onPatched, int repeats, Stop stop) {
+        int stillNeeded = repeats;
+        for (int next = 0; stillNeeded > 0 && stillNeeded <= variants.size() - next; next++) {
             if (stop.requested()) {
                 return Cause.UNKNOWN;
             }
             if (onPatched.test(variants.get(next))) {
-                missing--;
+                stillNeeded--;
             }
         }
-        return missing == 0 ? Cause.PATCH : Cause.CHANCE;
+        return stillNeeded == 0 ? Cause.PATCH : Cause.CHANCE;
     }
 }

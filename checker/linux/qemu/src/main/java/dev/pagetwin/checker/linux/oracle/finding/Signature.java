@@ -14,12 +14,12 @@ import java.util.TreeSet;
 
 /**
  * Identifies a bug across runs. A signature is the title of a failure and its <i>prerequisites</i>: the unusual calls
- * and settings that its shrunk program needs. It is written as {@code lost data with fork, madvise.free}. A baseline is
- * a list of signatures.
+ * and settings that its shrunk program needs. It is written as {@code lost data with fork, madvise.free}. A baseline,
+ * the list of known failures, consists of signatures.
  *
  * <p>One bug can shrink to different programs, so a signature also {@linkplain #covers covers} failures with further
- * prerequisites. A crash has no prerequisites: its title names a function, which suffices, and does not tell how to
- * cause it.
+ * prerequisites. A crash has no prerequisites. Its title names a function, which is enough to identify it.
+ * Prerequisites would also reveal how to crash the kernel.
  */
 public record Signature(String title, SortedSet<String> prerequisites) {
     private static final String WITH = " with ";
@@ -53,8 +53,8 @@ public record Signature(String title, SortedSet<String> prerequisites) {
     /** Parses what {@link #toString} writes. */
     public static Signature parse(String text) {
         String[] parts = text.split(WITH, 2);
-        return new Signature(
-                parts[0], new TreeSet<>(parts.length < 2 ? List.<String>of() : List.of(parts[1].split(", "))));
+        List<String> prerequisites = parts.length < 2 ? List.of() : List.of(parts[1].split(", "));
+        return new Signature(parts[0], new TreeSet<>(prerequisites));
     }
 
     /** The prerequisites in one call: its name unless it is an ordinary call, and its unusual arguments. */
@@ -70,6 +70,7 @@ public record Signature(String title, SortedSet<String> prerequisites) {
                     case ORDER -> prerequisites.add("large-folios");
                     case MAP -> prerequisites.add(call.is(arg, "droppable") ? "droppable" : "file");
                     case MTE -> {
+                        // MTE itself is usual. Only turning it on after mmap is a prerequisite.
                         if (call.type() == CallType.MPROTECT) {
                             prerequisites.add("late-mte");
                         }
@@ -104,8 +105,8 @@ public record Signature(String title, SortedSet<String> prerequisites) {
     /** Whether another signature has the same title, and at least these prerequisites. */
     public boolean covers(Signature other) {
         // The title of a crash may itself contain " with ", and then parses as a shorter title with prerequisites.
-        return toString().equals(other.title)
-                || title.equals(other.title) && other.prerequisites.containsAll(prerequisites);
+        boolean spellsOtherTitle = toString().equals(other.title);
+        return spellsOtherTitle || (title.equals(other.title) && other.prerequisites.containsAll(prerequisites));
     }
 
     @Override

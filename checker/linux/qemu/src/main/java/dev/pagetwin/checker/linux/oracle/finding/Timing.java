@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 /**
  * Varies the timing of a failing program, to find its failure again on another build of the kernel.
  *
- * <p>Three arguments of a call depend on the exact build: {@code delay} and {@code resume}, which place the thread
- * switches of a race or a signal and count instructions, and {@code fail-nth}, which makes the call's n-th allocation
+ * <p>Three arguments of a call depend on the exact build. {@code delay} and {@code resume} say after how many
+ * instructions the threads of a race switch, or a signal arrives. {@code fail-nth} makes the call's n-th allocation
  * fail. Any patch can shift the window of a race or add an allocation, so that the recorded values miss. A
  * {@link Finding} is a failure with its programs, and a <i>variant</i> is the same finding with other values. Calls
  * have an {@code index} from 0 here, whereas a {@link Trace} numbers them from 1.
@@ -34,8 +34,8 @@ public final class Timing {
     private static final int EVEN_DELAYS = 200;
 
     /**
-     * The number of delays that are tried on each side of the recorded one. The i-th lies {@code NEAR_STEP * i * i}
-     * away.
+     * The number of delays that are tried on each side of the recorded one. The i-th of them lies
+     * {@code NEAR_STEP * i * i} instructions away.
      */
     private static final int NEAR_DELAYS = 16;
 
@@ -43,18 +43,18 @@ public final class Timing {
     private static final int NEAR_STEP = 4;
 
     /**
-     * The usual budget for one kind of variant. That covers all races of a shrunk program, but only the last few of a
-     * long one.
+     * The usual budget for one kind of variant. That covers all races of a shrunk program, but only the last few races
+     * of a long program.
      */
     public static final int BUDGET = 30_000;
 
-    /** The largest shift of every fail-nth together, in allocations. */
+    /** When all calls are shifted together: the largest change of fail-nth, in allocations. */
     private static final int MAX_ALLOCATION_SHIFT = 3;
 
-    /** The largest shift of every delay together, in instructions. */
+    /** When all calls are shifted together: the largest change of a delay, in instructions. */
     private static final int MAX_DELAY_SHIFT = 6000;
 
-    /** The distance between two such shifts, in instructions. */
+    /** When all calls are shifted together: the step by which the delays change, in instructions. */
     private static final int DELAY_SHIFT_STEP = 200;
 
     private Timing() {}
@@ -90,7 +90,7 @@ public final class Timing {
         long variants = 0;
         boolean reproduces = collectNewFailures(finding, exact, found);
         if (!reproduces && !exact.crashed() && reachesCode) {
-            // Run variants until one shows the recorded failure, and count those before it.
+            // Run variants until a variant shows the recorded failure, and count the variants that have missed it.
             long misses = variants(runner, finding, BUDGET)
                     .takeWhile(
                             variant -> !collectNewFailures(variant, variant.runOn(runner, Runner.LEAK_READINGS), found))
@@ -107,7 +107,8 @@ public final class Timing {
      * now has the failure that {@code run} expects.
      */
     private static boolean collectNewFailures(Finding run, Outcome outcome, List<Finding> found) {
-        // The outcome is that of an earlier program if that one has crashed the kernel.
+        // If an earlier program has crashed the kernel, the outcome belongs to that program. Only the programs before
+        // it are then "earlier".
         List<Program> earlier = run.earlier().subList(0, run.programs().lastIndexOf(outcome.program()));
         for (Failure failure : outcome.failures()) {
             if (!contains(found, failure)) {
@@ -155,7 +156,8 @@ public final class Timing {
      * runner.
      */
     public static Stream<Finding> variants(Runner runner, Finding finding, int budget) {
-        long limit = runner.cost() + budget;
+        long firstPhaseLimit = runner.cost() + budget;
+        long secondPhaseLimit = firstPhaseLimit + budget;
         // Each group of variants is made only when it is reached, since making one takes runs of the kernel.
         List<Supplier<Stream<Finding>>> groups = new ArrayList<>();
         for (int program = finding.earlier().size(); program >= 0; program--) {
@@ -163,16 +165,16 @@ public final class Timing {
             Finding part = finding.through(program);
             for (int call = part.program().calls().size() - 1; call >= 0; call--) {
                 int index = call;
-                groups.add(() -> withOneCallRetimed(runner, part, index, limit).map(finding::startingWith));
+                groups.add(() -> withOneCallRetimed(runner, part, index, firstPhaseLimit).map(finding::startingWith));
             }
         }
-        groups.add(() -> withAllCallsShifted(finding).takeWhile(variant -> runner.cost() < limit + budget));
+        groups.add(() -> withAllCallsShifted(finding).takeWhile(variant -> runner.cost() < secondPhaseLimit));
         return groups.stream().flatMap(Supplier::get);
     }
 
     /**
-     * Returns the few variants that make up for a small shift in the last program. A fail-nth goes up and down by one.
-     * A delay moves to the previous and the next moment at which the call drops a lock on this kernel.
+     * Returns a few variants that are closest to the recorded timing of the last program. A fail-nth goes up and down
+     * by one. A delay moves to the previous and the next moment at which the call drops a lock on this kernel.
      */
     public static List<Finding> nearest(Runner runner, Finding finding) {
         List<Finding> variants = new ArrayList<>();
@@ -213,10 +215,11 @@ public final class Timing {
 
     /**
      * The variants in which all delays shift by the same time, and all fail-nth by the same number, the smallest shifts
-     * first. A patch on a common path has that effect.
+     * first. A patch to code that every call runs shifts all calls in this way.
      */
     private static Stream<Finding> withAllCallsShifted(Finding finding) {
         List<Call> calls = finding.program().calls();
+        // With a single timed call, the first phase has already tried its other timings.
         if (calls.stream().filter(Timing::isTimed).count() < 2) {
             return Stream.empty();
         }
@@ -241,6 +244,7 @@ public final class Timing {
 
     /** Adds to an argument within its bounds, if the call has that argument. */
     private static Call shifted(Call call, Arg arg, int by) {
+        // The least value is 1, since 0 would remove the argument.
         return call.has(arg) ? call.with(arg, Math.max(1, Math.min(arg.max(), call.get(arg) + by))) : call;
     }
 
@@ -261,7 +265,7 @@ public final class Timing {
 
     /** The variants in which each allocation of the call at {@code index} fails in turn; none if it has no fail-nth. */
     private static Stream<Finding> allocations(Runner runner, Finding finding, int index) {
-        int last = finding.program().calls().get(index).get(Arg.FAIL_NTH);
+        int last = finding.program().calls().get(index).get(Arg.FAIL_NTH); // 0 without an injected failure
         // Double the number until it exceeds the allocations that the call makes on this kernel.
         while (last > 0 && last < Arg.FAIL_NTH.max() && reachesAllocation(runner, finding, index, last)) {
             last = Math.min(2 * last, Arg.FAIL_NTH.max());
@@ -280,9 +284,9 @@ public final class Timing {
     }
 
     /**
-     * The variants with another delay in the call at {@code index}: around the recorded value, at each moment at which
-     * the undisturbed call drops a lock, and evenly over the call. For a call that has only a {@code resume}, the
-     * values around that.
+     * The variants with another delay in the call at {@code index}. Three sets of delays are tried: values near the
+     * recorded delay, each moment at which the undisturbed call drops a lock, and values spread evenly over the call.
+     * If the call starts no race and gets no signal, only its {@code resume} is varied, near the recorded value.
      */
     private static Stream<Finding> delays(Runner runner, Finding finding, int index) {
         Call call = finding.program().calls().get(index);
@@ -311,7 +315,7 @@ public final class Timing {
         return withEachValue(finding, index, Arg.DELAY, delays.distinct());
     }
 
-    /** Records the timing of a run in which nothing disturbs one call. */
+    /** Records the timing of a run in which the call at {@code index} has no race and no signal. */
     private static Trace profile(Runner runner, Finding finding, int index) {
         Program undisturbed =
                 finding.program().with(index, call -> call.with(Arg.RACE, 0).with(Arg.KILL, 0));
@@ -319,7 +323,7 @@ public final class Timing {
                 .trace();
     }
 
-    /** The times on both sides of one, at growing distances: +4, -4, +16, -16, +36 and so on. */
+    /** The times on both sides of {@code time}, at growing distances: +4, -4, +16, -16, +36 and so on. */
     private static IntStream timesAround(int time) {
         return IntStream.rangeClosed(1, NEAR_DELAYS)
                 .map(i -> NEAR_STEP * i * i)

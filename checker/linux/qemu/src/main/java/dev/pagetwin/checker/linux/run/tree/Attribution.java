@@ -31,8 +31,8 @@ import java.util.function.BiFunction;
  *   <li>During the searches, {@link Blame} and {@link ChangeBlame} register a {@link Question} for each test result to
  *       explain.
  *   <li>Bisection needs further kernel builds, so it waits until the verdict is known. Then {@link #answer} builds and
- *       boots kernels from the middle of the series. Each such kernel is tested for all questions that it can help
- *       with.
+ *       boots kernels from the middle of the series. Each of these kernels is tested for all questions that it can help
+ *       to answer.
  *   <li>The culprit of each question is added to its test result.
  * </ol>
  *
@@ -40,8 +40,9 @@ import java.util.function.BiFunction;
  */
 final class Attribution {
     /**
-     * A result that does not fail the run, such as a behaviour change, gets a kernel build only while fewer than this
-     * many have been made. A few more would cost as much as the whole search.
+     * Limits the bisection of results that do not fail the run, such as behaviour changes. A kernel is built for them
+     * only while bisection has built fewer than this many kernels in all. A few more builds would cost as much as the
+     * whole search.
      */
     private static final int BUILDS_FOR_CHANGES = 1;
 
@@ -67,7 +68,7 @@ final class Attribution {
     /**
      * The question which patch causes one test result.
      *
-     * @param session the session that found the result; its kernel config is the one in which the symptom shows
+     * @param session the session that found the result; the symptom shows with the kernel config of this session
      * @param symptom tests whether a kernel shows the result
      * @param bisection the patches that are still suspected
      * @param explain adds the culprit to the test result
@@ -122,6 +123,7 @@ final class Attribution {
     /** Whether to build another kernel for a question. Only the bisection of a failure is always completed. */
     private boolean deservesBuild(Question question, boolean isFailure) {
         Bisection bisection = question.bisection();
+        // next() is the version to test next. It is empty once the bisection is over.
         if (context.stop().requested() || bisection.next().isEmpty()) {
             return false;
         }
@@ -145,9 +147,9 @@ final class Attribution {
         Progress progress = OverallProgress.unmeasured(context, "bisecting at " + name);
         try (KernelBuilder builder = leading.target().builder(context.withProgress(progress));
                 Guests guests = new Guests()) {
-            Build build =
-                    builder.build(series, series.patches().get(version - 1).after());
-            progress.at("testing", 0, 0);
+            // after() is the source tree once that patch is applied.
+            Build build = builder.build(series, series.patches().get(version - 1).after());
+            progress.at("testing", /* steps= */ 0, /* max= */ 0);
             for (Question question : servedQuestions) {
                 testVersion(question, version, guests.runner(question.session().vm(build)));
             }

@@ -51,21 +51,22 @@ final class BaseKernel {
         if (build == null) {
             return null;
         }
-        // The lines that the reversed series adds are those that the series deletes.
+        // Reversing the series turns its deleted lines into added lines, which PatchCoverage can map to instructions.
         PatchCoverage reversed = kernels.coverage(kernels.series().reversed(), build);
         BitSet deletedCode = reversed.added();
         deletedCode.or(
                 reversed.branches(new Stacks(build, kernels.target().setup().toolchain())));
         VmConfig vm = session.vm(build).withChangedCode(deletedCode);
-        session.context().progress().at("booting the base", 0, 0);
+        session.context().progress().at("booting the base", /* steps= */ 0, /* max= */ 0);
         Runner runner = guests.runner(vm);
         try {
-            // The base may reject a --set, for example of a knob that the series adds. It then runs without it.
+            // The base may reject a --set, for example of a knob that the series adds. The base then runs without that
+            // setting.
             Map<Setting, String> refused = vm.refusedSettings(runner.vm());
             refused.forEach((setting, error) ->
                     session.summary().line(Topic.BASE, "runs without --set " + setting + ": " + error));
             if (!refused.isEmpty()) {
-                // Drop them from the config, so that every runner of the base boots the same guest.
+                // Drop the refused settings from the config, so that every runner of the base boots the same guest.
                 vm = vm.withSettings(vm.settings().stream()
                         .filter(setting -> !refused.containsKey(setting))
                         .toList());
@@ -95,8 +96,9 @@ final class BaseKernel {
     }
 
     /**
-     * Returns the features of the base, which are probed at the first call. If the probes crash, the run becomes
-     * INCONCLUSIVE, and the features of the patched kernel are returned instead.
+     * Returns the features of the base, which the first call detects by running small test programs, the
+     * <em>probes</em>. If the probes crash, the run becomes INCONCLUSIVE, and the features of the patched kernel are
+     * returned instead.
      */
     Capabilities features(Capabilities patched, KernelSummary summary) {
         Capabilities probed = features;
@@ -108,6 +110,7 @@ final class BaseKernel {
     }
 
     private Capabilities probe(Capabilities patched, KernelSummary summary) {
+        // Release the booted guests, so that the runner below can reuse them.
         runner.close();
         // Use a separate runner, so that deleted lines which only a probe runs do not count as covered.
         try (Runner prober = new Runner(runner.image())) {

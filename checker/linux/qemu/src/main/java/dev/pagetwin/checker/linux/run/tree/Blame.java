@@ -76,6 +76,7 @@ final class Blame {
         List<TestResult> results = new ArrayList<>();
         if (run != null) {
             for (TestResult difference : pair.compareFeatures(run.features())) {
+                // A difference that passes is a feature that the series adds.
                 if (difference.verdict() == Verdict.PASS) {
                     pair.session().summary().line(Topic.NEW, difference.name() + " " + difference.message());
                     continue;
@@ -110,16 +111,19 @@ final class Blame {
         if (base == null) {
             return VerdictTable.judge(new FailureWithoutBase(test));
         }
+        // The patched kernel has not booted, so the boot itself is the symptom.
         if (run == null) {
             return bisectLater(
                     withChangedLine(test), Symptom.ofBoot(base.bootErrors()), Hint.NONE, report::explainBoot);
         }
         Finding finding = run.regressions().get(test.name());
+        // The failure has no program that is shown to be a regression, so there is nothing to bisect with.
         if (finding == null) {
             return withChangedLine(test);
         }
         boolean firstOfItsTitle = bisectedTitles.add(finding.failure().title());
-        // A repeated failure is worth a bisection only if it has a file of its own, which needs a report.
+        // A failure with a title that was seen before is bisected only if it has its own counterexample file, since
+        // each file gets a report that names the patch.
         return firstOfItsTitle || test.counterexample() != null
                 ? explainProgram(test, finding, run, base)
                 : withChangedLine(test);
@@ -131,16 +135,18 @@ final class Blame {
         KernelCex cex = run.failures().cex(withSourceLines(finding), file == null ? Path.of(test.name()) : file);
         CoverageReport inLastProgram = changedCodeOf(finding::coverageOn, base);
         CoverageReport inEarlierPrograms = changedCodeOf(finding::earlierCoverageOn, base);
-        // Some failures need earlier programs in the same boot. If the failing program runs no changed code, then
-        // one of those has caused the damage.
+        // Some failures need earlier programs in the same boot. If the failing program runs no changed code, then an
+        // earlier program has caused the damage.
         boolean blamesEarlier =
                 !finding.earlier().isEmpty() && inLastProgram.functionsThatRan().isEmpty();
         PatchReport.CodeThatRan ran = new PatchReport.CodeThatRan(
                 inEarlierPrograms, inLastProgram, blamesEarlier ? inEarlierPrograms : inLastProgram);
         TestResult withPage = new FailurePages(run).withPage(test, finding, cex);
         StateTable pages = new FailurePages(run).table(finding);
-        // The reproducer is tested on this session's guests, which are gone when the patch is known.
+        // The reproducer is tested on this session's guests, which are shut down by the time that bisection has found
+        // the patch.
         Reproducers.Reproducer reproducer = file == null ? null : makeReproducer(cex, run, base);
+        // Tells the bisection which patches have code that the failure runs.
         Hint hint = new Hint(
                 ran.suspect().patchesThatRan(session.series()),
                 blamesEarlier ? "in an earlier program" : "in this program");
@@ -189,7 +195,7 @@ final class Blame {
     private TestResult withChangedLine(TestResult test) {
         boolean inUsersTest = test.location() != null && test.counterexample() == null;
         return test.isNewFailure() && !inUsersTest
-                ? PatchReport.atLine(test, "Divergence", coverage, hunk -> true)
+                ? PatchReport.atLine(test, "Divergence", coverage, /* suspect= */ hunk -> true)
                 : test;
     }
 

@@ -32,8 +32,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The two kernels of a patch series, built: the base (without the patches) and the patched kernel. {@link #of} builds
- * them, and reports new compiler warnings and patches in the middle that do not compile; neither changes the verdict.
- * The record also maps changed lines to instructions, and configures the QEMU guest for each kernel.
+ * them, and reports two things that do not change the verdict: new compiler warnings, and patches in the middle of the
+ * series after which the tree does not compile. The record also maps changed lines to instructions, and configures the
+ * QEMU guest for each kernel.
  *
  * @param builder builds the versions between the two, for bisection
  * @param base null if there is no patch, or the base does not build
@@ -78,14 +79,15 @@ record BuiltSeries(
     /**
      * Builds both kernels, and adds the compiler's findings to the summary.
      *
-     * @throws BadInput if only the series does not build
-     * @throws Unsupported if neither it nor the base does
+     * @throws BadInput if the base builds, and the patched kernel does not
+     * @throws Unsupported if neither kernel builds
      */
     static BuiltSeries of(
             LinuxTarget target, Series series, KernelBuilder builder, RunContext context, KernelSummary summary) {
         OverallProgress.stage(context, FIRST_BUILD_PROGRESS);
         Build base = null;
         if (!series.patches().isEmpty()) {
+            // Compile the changed files first, so that an error in them shows before the long build of the base.
             builder.compileChanged(series);
             try {
                 base = builder.build(series, series.base());
@@ -96,7 +98,7 @@ record BuiltSeries(
                 summary.caveat("the base does not build");
                 summary.line(Topic.BASE, "without a base, warnings and the patches before the last are not checked");
                 return reportBuilds(
-                        target, series, builder, null, buildDespiteBrokenBase(builder, series, baseError), summary);
+                        target, series, builder, /* base= */ null, buildDespiteBrokenBase(builder, series, baseError), summary);
             }
         }
         return reportBuilds(target, series, builder, base, builder.build(series, series.patched()), summary);
@@ -176,6 +178,7 @@ record BuiltSeries(
     /** The guest for one of the kernels, with the user's settings. */
     VmConfig vm(Build build) {
         String config = Directories.text(build.config());
+        // The kernel needs no modules, so this directory need not exist.
         Path modules = build.directory().resolve("no-modules");
         KernelImage image = new KernelImage(build.release(), build.release(), build.image(), modules);
         int megabytes = nodeMegabytes(config, build.image().toFile().length());
@@ -197,6 +200,7 @@ record BuiltSeries(
 
     /** The memory of each NUMA node. Larger pages, debugging and a large image each need more. */
     private static int nodeMegabytes(String config, long imageBytes) {
+        // A unit is NODE_MEGABYTES.
         int unitsForPageSize;
         if (config.contains("CONFIG_ARM64_64K_PAGES=y")) {
             unitsForPageSize = 4;
@@ -250,7 +254,7 @@ record BuiltSeries(
             summary.caveat(number + " does not compile");
         }
         summary.line(topic, name + (isBroken ? ": does not compile" : ": not compiled"));
-        // The terminal gets only the first error, or all output if there is none. The complete report gets all.
+        // The terminal gets only the first error, or all output if there is none. The complete report gets every line.
         List<String> firstError = patch.output().stream()
                 .filter(line -> line.contains("error: "))
                 .limit(1)

@@ -49,15 +49,15 @@ record CoverageStage(KernelPair pair) {
                 : base.deletedLines().addTo(added, results.ranOnBase());
     }
 
-    /** Runs the sample programs of the searches on the base, until each deleted line has run or none is left. */
+    /** Runs the sample programs of the searches on the base, until each deleted line has run or no program is left. */
     SeriesResults runSamplesOnBase(SeriesResults results) {
         BaseKernel base = pair.base();
         if (base == null) {
             return results;
         }
         BitSet executed = (BitSet) results.ranOnBase().clone();
-        // Measure with a fresh runner, which takes over the booted guests. The old one has run more or less code
-        // depending on the contents of the cache, and the report must not depend on that.
+        // Measure with a fresh runner, which takes over the booted guests. How much code the old runner has run depends
+        // on what was cached, and the report must not depend on the cache.
         base.runner().close();
         try (Runner runner = new Runner(base.runner().image())) {
             base.deletedLines()
@@ -74,7 +74,8 @@ record CoverageStage(KernelPair pair) {
 
     /**
      * Searches the base for the deleted lines that have not run, if covering them would turn the coverage into a PASS.
-     * Such a line is tested only when the patched kernel has made the same calls, so a second search does that.
+     * A deleted line counts as tested only when the patched kernel has made the calls that reach it on the base. So a
+     * second search then makes these calls on the patched kernel.
      */
     SeriesResults searchDeletedLines(SeriesResults earlier, Budgets budgets) {
         Session session = pair.session();
@@ -91,6 +92,7 @@ record CoverageStage(KernelPair pair) {
         session.summary().detail(Topic.BUDGET, "a further search of the base, for deleted lines that had not run");
         SeriesResults baseResults = searchBase(base, missed, earlier, budgets);
         SeriesResults results = earlier.plus(baseResults);
+        // hits() has the calls that have reached a deleted line.
         if (baseResults.hits().isEmpty() || !session.isUndecided(results)) {
             return results;
         }
@@ -99,7 +101,9 @@ record CoverageStage(KernelPair pair) {
         SeriesResults patchedResults = pair.searchAgain(further, budgets.index(), results, baseResults.hits());
         List<TestResult> changes = further.summary().changes();
         session.summary().addFurther(further.summary(), "for deleted lines", changes);
-        return results.plus(patchedResults.withTests(patchedResults.problems())).plusTests(changes);
+        // Of the second search's results, keep only the problems and the behaviour changes.
+        SeriesResults onlyProblems = patchedResults.withTests(patchedResults.problems());
+        return results.plus(onlyProblems).plusTests(changes);
     }
 
     /**
@@ -115,9 +119,7 @@ record CoverageStage(KernelPair pair) {
                 budgets.index(),
                 UnaryOperator.identity(),
                 ChangeResults.Policy.LENIENT,
-                incomplete,
-                List.of(),
-                Set.of());
+                incomplete, /* firstTransitions= */ List.of(), /* sourceFunctions= */ Set.of());
         VmConfig vm = base.vm().withChangedCode(wanted);
         List<State> hits = new ArrayList<>();
         try (Guests guests = new Guests()) {
@@ -127,7 +129,7 @@ record CoverageStage(KernelPair pair) {
             BaseFailures failures = finishedRun == null
                     ? BaseFailures.NONE
                     : finishedRun.judge().baseFailures();
-            return new SeriesResults(List.of(), new BitSet(), runner.coverage(), List.of(), hits, failures);
+            return new SeriesResults(/* tests= */ List.of(), /* ran= */ new BitSet(), /* ranOnBase= */ runner.coverage(), /* samples= */ List.of(), hits, failures);
         }
     }
 
@@ -136,7 +138,7 @@ record CoverageStage(KernelPair pair) {
         return VerdictTable.passes(new LineCoverage(pair.session().request().gate(), measure(results)));
     }
 
-    /** Groups the programs by the boot settings that they need, since each change of those may cost a boot. */
+    /** Groups the programs by the boot settings that they need, since each change of these settings may cost a boot. */
     private static List<Program> byBootSettings(List<Program> programs) {
         return programs.stream()
                 .distinct()
@@ -154,7 +156,7 @@ record CoverageStage(KernelPair pair) {
 
         @Override
         public void run(Program program, BitSet executed) {
-            runner.run(List.of(), program, /* profile= */ false);
+            runner.run(/* earlier= */ List.of(), program, /* profile= */ false);
             executed.or(runner.coverage());
         }
     }

@@ -35,7 +35,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The patched kernel and its base (the kernel without the series), booted for one {@link Session}. The stages of
  * {@link LinuxRun} use a pair to run a command on the patched kernel, with the base at hand to tell new failures from
- * old ones.
+ * old failures.
  *
  * @param coverage maps the changed lines to instructions of the patched kernel
  * @param vm the guest of the patched kernel, which reports the changed code that it runs
@@ -58,8 +58,8 @@ record KernelPair(
     }
 
     /**
-     * Like {@link #boot}, but also boots guests in the background. Only one thread has work until the search starts, so
-     * a second one prepares the guests for the search's first two threads.
+     * Like {@link #boot}, but also boots guests in the background. Until the search starts, only one thread has work.
+     * So a second thread uses that time to boot the guests that the search's first two threads will need.
      */
     static KernelPair bootForSearch(Session session, PatchCoverage coverage, Guests guests) {
         if (session.settings().cluster() != null || session.settings().threads(session.context()) == 1) {
@@ -67,9 +67,10 @@ record KernelPair(
         }
         VmConfig vm = patchedVm(session, coverage);
         Runner patched = guests.runner(vm);
-        // A search that ends at its first failure may never need the second guests.
+        // A search that ends at its first failure may never need guests for a second thread.
         boolean mayEndEarly = session.request().failFast();
-        guests.bootAhead(patched, mayEndEarly ? 1 : 2);
+        int patchedGuests = mayEndEarly ? 1 : 2;
+        guests.bootAhead(patched, patchedGuests);
         BaseKernel base = BaseKernel.boot(session, coverage, guests);
         if (base != null && !mayEndEarly) {
             guests.bootAhead(base.runner(), 1);
@@ -94,6 +95,7 @@ record KernelPair(
     SeriesResults test(Consumer<KernelRun> command) {
         KernelRun run = session.run(vm, patched, base, command);
         if (run == null) {
+            // The kernel has failed at boot, or while its features were detected.
             session.summary().endAtBoot();
         }
         OverallProgress.stage(session.context(), BLAME_PROGRESS);
@@ -118,7 +120,8 @@ record KernelPair(
      * Searches for failures in the changed code, and adds the calls that reached it to the run's {@code hits}.
      *
      * @param index how to get the base's index of the calls that reach each function, or null to do without one
-     * @param earlier what other sessions have run. The default budget grows only for lines that they have missed too.
+     * @param earlier what other sessions have run. The search is extended only for changed lines that no session has
+     *     run.
      * @param seeds calls that are known to reach the changed code, which the search makes first
      */
     void search(KernelRun run, KernelSearch.@Nullable Indexing index, SeriesResults earlier, List<State> seeds) {
@@ -147,6 +150,7 @@ record KernelPair(
             VmConfig furtherVm = further.vm(further.kernels().patched()).withChangedCode(vm.changedCode());
             KernelPair pair = new KernelPair(further, coverage, furtherVm, guests.runner(furtherVm), base);
             return pair.test(run -> {
+                // Tell the new judge which failures of the base the earlier sessions have found.
                 run.judge().learn(earlier.ofBase());
                 command.accept(pair, run);
             });
@@ -164,7 +168,7 @@ record KernelPair(
         return new ChangeResults.Policy(strict, new ChangeBlame(this)::ask);
     }
 
-    /** The features of the base, or without one those of the patched kernel. */
+    /** The features of the base. Without a base, returns {@code patchedFeatures}. */
     Capabilities baseFeatures(Capabilities patchedFeatures) {
         return base == null ? patchedFeatures : base.features(patchedFeatures, session.summary());
     }
@@ -182,9 +186,13 @@ record KernelPair(
         return List.copyOf(results);
     }
 
-    /** Whether the probe of a feature that seems new runs to its end on the patched kernel. */
+    /**
+     * Whether the patched kernel really has a feature that seems new. The probe, a small program that uses the feature,
+     * must run to its end and pass.
+     */
     private boolean probeCompletes(Feature feature, Capabilities patchedFeatures) {
         try (Runner prober = new Runner(patched.image())) {
+            // Release the booted guests, so that the new runner can reuse them.
             patched.close();
             return FeatureProbe.completes(prober, patchedFeatures, feature);
         } catch (GuestException | Runner.Crash e) {
