@@ -257,7 +257,7 @@ public record SearchReport(
             boolean observesStartState =
                     transition.after().depth() == 0 && !transition.pages().isEmpty();
             if (observesStartState) {
-                // start.tests(value) says whether the value can be confirmed from the observed pages.
+                // start.tests(value) says whether this start state counts as a test of the value.
                 start.values().stream().filter(start::tests).forEach(unconfirmed::add);
                 start.confirmedBy(transition.pages()).stream()
                         .filter(start::tests)

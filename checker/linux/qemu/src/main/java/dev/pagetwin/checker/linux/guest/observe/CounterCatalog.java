@@ -101,7 +101,8 @@ final class CounterCatalog {
 
     /** Returns the value of each counter that a kernel has. The counters that identify a leak best come first. */
     Map<LeakCounter, Long> read(CounterFiles files) {
-        // Slab counts are exact only with slab debugging. If the file that tells is missing, it is assumed to be on.
+        // Slab counts are exact only with slab debugging. If the file with that setting is missing, slab debugging is
+        // assumed to be on.
         boolean countsSlabs = files.entries(LeakCounter.SLAB_DEBUGGING).getOrDefault("", 1L) != 0;
         Map<LeakCounter, Long> slabs = countsSlabs ? readSlabs(files) : Map.of();
         Map<LeakCounter, Long> values = new LinkedHashMap<>();

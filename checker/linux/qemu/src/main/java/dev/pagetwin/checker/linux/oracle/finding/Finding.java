@@ -94,7 +94,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * is new, and this returns a finding for it. Otherwise returns null.
      */
     public @Nullable Finding findNewCrash(Runner tested, Runner base) {
-        // A failure with a crash report, which was itself found by another oracle than the crash oracles.
+        // The failure is no crash itself, but has the report of a crash as its detail.
         boolean isFollowedByCrash = failure.crashed() && !failure.source().inKernel();
         if (!isFollowedByCrash) {
             return null;
