@@ -35,11 +35,12 @@ import java.util.stream.IntStream;
  * <ul>
  *   <li>The <em>base</em> is the kernel without the patch under test.
  *   <li>A <em>path</em> is the set of changed instructions and branch outcomes that a call ran; see {@link Reach}.
- *   <li>A <em>plain</em> transition has no injected failure.
- *   <li>An <em>idle</em> transition makes no call of its own. It stands for the many calls that build its state and
- *       read the pages back.
+ *   <li>A <em>plain</em> transition is one in which the test injects no allocation failure and no SIGKILL.
+ *   <li>An <em>idle</em> transition only builds its state and reads the pages back, with no call under test between
+ *       the two. The code that all those calls run is credited to it.
  *   <li>A {@link Move} is a call whose pages are given relative to the folio under test.
  *   <li>A <em>step</em> is the unit in which the {@link SearchBudget} measures work.
+ *   <li>A {@link State} is a <em>start state</em>, which is a prepared mapping, and the moves made after it.
  *   <li>A <em>value</em> is one property of a start state, such as {@code folio=pmd}; see {@link Dimension}.
  *   <li>A <em>private</em> failure may be a security bug, so no report may name the calls that lead to it.
  * </ul>
@@ -49,8 +50,8 @@ public final class Corpus {
     private static final int MAX_KEPT_TRANSITIONS = 300_000;
 
     /**
-     * Added to the {@link Entry#rank} of an idle transition. Such a transition covers many calls, so it finds a new
-     * path easily, and that says little.
+     * Makes the {@link Entry#rank} of an idle transition worse. An idle transition covers many calls, so it finds a new
+     * path too easily.
      */
     private static final int IDLE_RANK_PENALTY = 2;
 
@@ -65,29 +66,31 @@ public final class Corpus {
     }
 
     /**
-     * A transition that was the first to do something.
+     * A transition that brought something new, such as kernel code that had not run before.
      *
-     * @param rank how valuable that was: the position of its best {@link Novelty}, so 0 is the most valuable
+     * @param rank how valuable the transition is, with 0 as the best: the ordinal of its best {@link Novelty}
      */
     public record Entry(Transition transition, Distance distance, int rank) {}
 
     /**
-     * A path through the patch. The same path counts as new if it is taken under other circumstances.
+     * Identifies a path through the patch, and the circumstances under which it was taken. A known path counts as new
+     * if one of the three flags is different.
      *
+     * @param path the hash of the path
      * @param differs whether the base had another result or other page states
      * @param injected whether the call had an injected failure
      */
     private record PathKey(int path, boolean differs, boolean idle, boolean injected) {}
 
     private final Kernels kernels;
-    /** Whether the search only builds an {@link Index}. */
+    /** Whether the search only builds an {@link Index}, which records the kernel code that each call runs. */
     private final boolean indexing;
 
     private final StartStates validStartStates;
     /** The coverage and the statistics of all jobs so far. */
     private final JobResult total = JobResult.empty();
 
-    /** The transitions for the report, each keyed by its state followed by its move. */
+    /** The transitions for the report. The key is the state before the call, extended by the move. */
     private final Map<State, Transition> transitions = new LinkedHashMap<>();
 
     /** The states after the transitions that have failed privately. */
@@ -103,10 +106,16 @@ public final class Corpus {
     /** The instructions that the calls at each distance have run. */
     private final Map<Distance, BitSet> codeByDistance = new EnumMap<>(Distance.class);
 
-    /** For each call, without its process and pages: the nearest that it has come to the patch. */
+    /**
+     * For each kind of call, the nearest that it has come to the patch. The <em>kind</em> of a move is its call without
+     * the process and the pages.
+     */
     private final Map<Call, Distance> nearestDistanceByCall = new HashMap<>();
 
-    /** For each value, by its id: how many calls that can reach the patch were made in a state with that value. */
+    /**
+     * For each value, by its id: how many calls were made in a state with that value. Only the kinds of call that have
+     * come near the patch are counted.
+     */
     private final int[] callsByValue = new int[Dimension.VALUES.size()];
 
     /** For each path: how many of the calls in {@link #callsByValue} took that path. */
@@ -118,7 +127,7 @@ public final class Corpus {
     /** The changed instructions that plain transitions have run, not counting idle ones. */
     private final BitSet changedCodeRunPlainly = new BitSet();
 
-    /** The states in which a race has passed. */
+    /** The states in which a race, a test of two concurrent calls, has passed. */
     private final Set<State> racedStates = new HashSet<>();
 
     private final DifferingStates differingStates = new DifferingStates();
@@ -170,6 +179,7 @@ public final class Corpus {
         total.branches().addAll(result.branches());
         total.statistics().add(result.statistics());
         total.replayed().addAll(result.replayed());
+        // A schedule is a race that has passed.
         result.schedules().forEach(schedule -> racedStates.add(schedule.from()));
         differingStates.count(result);
         for (JobResult.PageDifference difference : result.pageDifferences()) {
@@ -189,6 +199,7 @@ public final class Corpus {
         recordReach(transition, distance, executed);
         countValues(transition, distance);
         BitSet knownCode = codeByDistance.computeIfAbsent(distance, absent -> new BitSet());
+        // addTo() adds the instructions to the set, and returns whether the set has grown.
         boolean newCode = executed.addTo(knownCode);
         Set<Novelty> novelties = recordNovelties(transition, executed, newCode);
         if (!novelties.isEmpty()) {
@@ -198,8 +209,8 @@ public final class Corpus {
     }
 
     /**
-     * Stores a transition. If the same move was made in the same state before, only one of the two transitions is kept.
-     * The {@link Result} that is declared later wins, so a failure replaces a pass.
+     * Stores a transition. If the same move was made in the same state before, the transition with the more significant
+     * result is kept. {@link Result} is ordered by significance, so a failure replaces a pass.
      */
     private void keepForReport(Transition transition) {
         if (transition.result() == Result.FAILED_PRIVATELY) {
@@ -227,12 +238,15 @@ public final class Corpus {
 
     /** Updates what is known about how near calls have come to the patch. */
     private void recordReach(Transition transition, Distance distance, Code executed) {
+        // A difference from the base makes the distance HIT even if the call ran no changed code. So such a transition
+        // does not show how near its kind of call comes to the patch.
         if (!transition.hasDifferences()) {
             nearestDistanceByCall.merge(
                     transition.move().kind(), distance, BinaryOperator.minBy(Comparator.naturalOrder()));
         }
         if (!transition.idle() && transition.plain()) {
-            executed.within(kernels.patch().changed()).addTo(changedCodeRunPlainly);
+            Code changedCodeRun = executed.within(kernels.patch().changed());
+            changedCodeRun.addTo(changedCodeRunPlainly);
         }
         plainCallRanPatch |= transition.ranPatch() && transition.plain();
         enteredChangedFunction |= !transition.idle() && distance != Distance.FAR;
@@ -254,13 +268,13 @@ public final class Corpus {
     }
 
     /**
-     * Records a transition, and returns all that is new about it. For a transition that neither enters a changed
-     * function nor differs from the base, only new code counts.
+     * Returns the ways in which a transition is new, and remembers the transition so that a repeat is no longer new.
      *
      * @param newCode whether the call ran an instruction that no call at the same distance had run
      */
     private Set<Novelty> recordNovelties(Transition transition, Code executed, boolean newCode) {
         Reach reach = transition.reach();
+        // A transition that is far from the patch has no path through it. Only new kernel code makes it interesting.
         if (!entersChangedFunction(transition) && !transition.ranPatch() && !transition.hasDifferences()) {
             return newCode ? Set.of(Novelty.NEW_PATH) : Set.of();
         }
@@ -283,8 +297,8 @@ public final class Corpus {
             }
         }
         if (newCode) {
-            boolean isNewInChangedFunction =
-                    executed.within(kernels.patch().functions()).addTo(codeInChangedFunctions);
+            Code runInChangedFunctions = executed.within(kernels.patch().functions());
+            boolean isNewInChangedFunction = runInChangedFunctions.addTo(codeInChangedFunctions);
             novelties.add(isNewInChangedFunction ? Novelty.NEW_PATH : Novelty.NEW_DETAIL);
         }
         return novelties;
@@ -306,8 +320,8 @@ public final class Corpus {
      *
      * <ol>
      *   <li>{@code FAR} while some changed function has not run, since any call might lead there.
-     *   <li>{@code NEAR} while plain calls have not run some changed instruction. That may be code for errors or races,
-     *       which a call that enters the function reaches with an injected failure or a racing call.
+     *   <li>{@code NEAR} while plain calls have not run some changed instruction. The instruction may handle an error
+     *       or a race. A call that enters its function may then reach it with an injected failure or a racing call.
      *   <li>{@code HIT} after that.
      * </ol>
      */
@@ -320,10 +334,11 @@ public final class Corpus {
     }
 
     private boolean eachChangedFunctionRan() {
-        // The bounds are the start and the end of each function, in turn.
+        // The array holds pairs of instruction numbers: the start and the end of each changed function.
         int[] bounds = kernels.patch().functions().bounds();
         for (int i = 0; i < bounds.length; i += 2) {
-            if (total.coverage().get(bounds[i], bounds[i + 1]).isEmpty()) {
+            BitSet coverageOfFunction = total.coverage().get(bounds[i], bounds[i + 1]);
+            if (coverageOfFunction.isEmpty()) {
                 return false;
             }
         }
@@ -345,8 +360,10 @@ public final class Corpus {
      */
     public double chanceToKeepPath(Transition transition, Dimension.Value other) {
         int[] callsOnPath = callsOnPathOf(transition);
+        // The id of the value that the transition's start state has in the dimension of the other value.
         int ownId = transition.from().start().values().get(other.dimension()).id();
-        // The added constants make the estimate 1 for a value that has not been tried.
+        // The constants 1 and 0.5 smooth the ratios. They avoid a division by zero, and make the estimate 1 for a value
+        // that has not been tried.
         double rateWithOwnValue = (callsOnPath[ownId] + 1.0) / (callsByValue[ownId] + 1);
         double expectedWithOther = callsByValue[other.id()] * rateWithOwnValue;
         int observedWithOther = callsOnPath[other.id()];
@@ -379,10 +396,11 @@ public final class Corpus {
     }
 
     /**
-     * Whether the calls that lead to a state may show a security bug: this is so if any of these calls has had a
-     * private failure.
+     * Whether a state must not be named in a report, because one of the moves that lead to it has had a private
+     * failure.
      */
     public boolean isPrivate(State state) {
+        // state.at(n) is the state after the first n moves, and depth() is the number of moves.
         return IntStream.rangeClosed(0, state.depth()).mapToObj(state::at).anyMatch(failedPrivately::contains);
     }
 
@@ -408,7 +426,9 @@ public final class Corpus {
                 .toList();
     }
 
-    /** The sum of all results, without their transitions, random calls, schedules and failures. */
+    /**
+     * The coverage, branch outcomes, statistics and replayed counterexamples of all jobs. Its other lists are empty.
+     */
     public JobResult total() {
         return total;
     }

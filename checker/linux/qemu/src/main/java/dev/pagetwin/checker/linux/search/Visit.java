@@ -23,32 +23,35 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tests single calls in one {@link State}. {@link #enter} builds the state in the guest and takes a snapshot. Each
- * {@link #make} then restores the snapshot, makes one call, checks it, and adds a {@link Transition} to the job's
- * result.
+ * Tests single system calls in one {@link State} of memory. {@link #enter} builds the state in the guest and takes a
+ * snapshot. Each {@link #make} then restores the snapshot, makes one call, checks it, and adds a {@link Transition},
+ * the record of that test, to the job's result. The call is given as a {@link Move}: a call whose pages are relative to
+ * the folio under test.
  *
- * <p>After the call has run on the kernel under test, one of three things happens, depending on the {@link Checks}:
+ * <p>After the call has run on the kernel under test, the {@link Checks} choose one of three ways to go on. {@link
+ * #addMiss} only records a call that did not run the patch. {@link #readBack} swaps the pages out and reads them again,
+ * which shows lost data, dirty bits and tags. {@link #compareKernels} makes the call on the <em>base</em> too, which is
+ * the kernel without the patch, and compares all that a process can observe.
  *
- * <ul>
- *   <li>{@link #addMiss}: the call did not run the patch, so its effect is not examined.
- *   <li>{@link #readBack}: the pages are swapped out and read again, which shows lost data, dirty bits and tags.
- *   <li>{@link #compare}: the <em>base</em>, the kernel without the patch, makes the call too, and all that a process
- *       can observe is compared.
- * </ul>
+ * <p>An {@link Outcome} is the judged run of a program. {@code ours} is an outcome on the kernel under test, and {@code
+ * theirs} is an outcome on the base. An outcome is <em>paused</em> if its program has passed so far and can be
+ * continued. A {@link Subject} runs programs on one kernel; {@code worker.base()} is null if there is no base.
  *
- * <p>In this class, {@code ours} is an outcome on the kernel under test, and {@code theirs} one on the base. An outcome
- * is <em>paused</em> if its program ran to its end and can be continued. An <em>idle</em> move makes no call of its
- * own, and tests only the calls that build the state and read it back. A <em>plain</em> move has no injected failure.
- * A <em>step</em> is the unit in which the {@link SearchBudget} measures work.
+ * <p>An <em>idle</em> move makes no call of its own, and tests only the calls that build the state and read it back. A
+ * <em>plain</em> move has no injected failure. A {@link Reach} tells which part of the patch a call has run. A
+ * <em>step</em> is the unit in which the {@link SearchBudget} measures work.
  */
 public final class Visit {
-    /** The checks that follow a call. The TLB rules and the invariants judge the call itself in any case. */
+    /** The checks that follow a call. Whichever is chosen, the call itself is checked for TLB and invariant errors. */
     public enum Checks {
         /** If the call ran the patch, the pages are swapped out and read back. */
         DIRECTED,
         /** The pages are swapped out and read back after any call, since an earlier one may have done the harm. */
         READ_BACK,
-        /** As {@link #READ_BACK}, and the base makes the call too, to show whether the pages still differ. */
+        /**
+         * As {@link #READ_BACK}, and the base makes the call too. This follows a known difference between the pages of
+         * the two kernels, to see whether it outlasts the call.
+         */
         FOLLOW,
         /** If the call ran the patch, the kernels are compared as for {@link #COMPARE}. */
         COMPARE_DIRECTED,
@@ -74,14 +77,18 @@ public final class Visit {
     public record Batch(List<Plan> plans, long steps) implements Job {
         @Override
         public void run(Worker worker) {
-            // The loop also ends if a stop is requested.
-            for (int i = 0; i < plans.size() && !worker.requested(); i++) {
+            for (int i = 0; i < plans.size(); i++) {
+                boolean stopRequested = worker.requested();
+                if (stopRequested) {
+                    return;
+                }
                 // After a failure, the job ends as soon as its steps are spent: a kernel that hangs is very costly.
                 if (!worker.result().failures().isEmpty() && worker.hasSpent(steps)) {
                     return;
                 }
                 long stepsPerPlan = steps / plans.size();
-                visit(worker, plans.get(i), stepsPerPlan * (i + 1));
+                long stepsOfPlansSoFar = stepsPerPlan * (i + 1);
+                visit(worker, plans.get(i), stepsOfPlansSoFar);
             }
         }
 
@@ -108,7 +115,10 @@ public final class Visit {
      */
     private record MadeCall(Transition transition, AddressSpace after, Outcome outcome, Code code) {}
 
-    /** Stands for the {@link AddressSpace#key} of a state where no caller needs it. */
+    /**
+     * A <em>key</em> is a digest that identifies the state after a call; see {@link AddressSpace#key}. This value is
+     * passed where no key is needed.
+     */
     private static final String NO_KEY = "";
 
     private final Worker worker;
@@ -129,7 +139,10 @@ public final class Visit {
         this.stateProgram = space.program();
     }
 
-    /** Builds a state on the kernel under test. Returns null if that ends early, and reports any failure. */
+    /**
+     * Builds a state on the kernel under test. Returns null if the state is impossible on this kernel, or if one of the
+     * calls that build it fails or ends the program early. A failure is added to the job's result.
+     */
     public static @Nullable Visit enter(Worker worker, State state) {
         AddressSpace space = AddressSpace.of(worker.kernels().features(), state);
         if (space == null) {
@@ -144,9 +157,16 @@ public final class Visit {
         Subject base = worker.base();
         Result result = visit.judge(ours, base == null ? null : base.enter(visit.stateProgram));
         Program program = space.program(List.of(Move.IDLE.call()));
-        Transition ended = new Transition(state, Move.IDLE, program, Reach.NONE, /* steps= */ 0, result, List.of(), List.of());
+        Transition ended = unobservedTransition(state, Move.IDLE, program, Reach.NONE, /* steps= */ 0, result);
         visit.add(ended, Code.NONE, NO_KEY);
         return null;
+    }
+
+    /** Creates a transition for which neither the pages nor any differences from the base have been observed. */
+    private static Transition unobservedTransition(
+            State from, Move move, Program program, Reach reach, int steps, Result result) {
+        return new Transition(
+                from, move, program, reach, steps, result, /* pages= */ List.of(), /* differences= */ List.of());
     }
 
     public AddressSpace space() {
@@ -156,8 +176,8 @@ public final class Visit {
     /**
      * Makes a move, and adds its transition to the job's result.
      *
-     * @return the last outcome on the kernel under test; null if the call is impossible or a repeat, or has no failure
-     *     left to inject
+     * @return the last outcome on the kernel under test. Null if the call is impossible in this state, if this visit
+     *     has made the same call before, or if the call ended before the failure that the move was to inject
      */
     public @Nullable Outcome make(Move move, Checks checks) {
         MadeCall call = runCall(move);
@@ -168,26 +188,30 @@ public final class Visit {
         if (checks.onlyIfPatchRan() && !transition.ranPatch() && !transition.idle()) {
             return addMiss(call);
         }
+        // The kernels cannot be compared after an injected failure, or after a call that is marked as not compared.
         boolean kernelsAreComparable = Transition.comparable(state.moves()) && transition.plain();
         Subject base = kernelsAreComparable ? worker.base() : null;
         if (base != null && checks.compares() && call.outcome.failure() == null) {
-            return compare(transition, call.code, call.after, base);
+            return compareKernels(transition, call.code, call.after, base);
         }
         // If the patch deletes or replaces code, two calls may run the same new code but different old code. So the
         // base runs the call too, to tell such calls apart.
-        boolean needsPathOnBase = transition.ranPatch()
-                && !transition.idle()
-                && !worker.kernels().patch().old().isEmpty();
+        boolean needsPathOnBase = transition.ranPatch() && !transition.idle() && patchRemovesCode();
         boolean runsOnBase = needsPathOnBase || checks == Checks.FOLLOW;
         return readBack(call, runsOnBase ? base : null, /* needsKey= */ checks.compares());
     }
 
-    /** The number of the call in its program, counted from 1. */
+    /** Whether the patch deletes or replaces any instruction of the base. */
+    private boolean patchRemovesCode() {
+        return !worker.kernels().patch().old().isEmpty();
+    }
+
+    /** The position of the tested call in its program, counted from 1. The call follows those of the state. */
     private int callNumber() {
         return stateProgram.calls().size() + 1;
     }
 
-    /** Returns the calls so far, followed by those that report the states of the pages. */
+    /** Returns the calls so far, followed by the <em>observation</em>: calls that report the states of the pages. */
     private static Program withObservation(AddressSpace after) {
         return after.program(after.observation(/* withCounters= */ false));
     }
@@ -200,6 +224,7 @@ public final class Visit {
         // Turn the move into a call with concrete pages.
         Call call = space.place(move);
         boolean isRepeat = !callsMade.add(call);
+        // Predict the effect of the call. then() returns null if the call is impossible in this state.
         AddressSpace after = isRepeat ? null : space.then(List.of(call));
         if (after == null) {
             return null;
@@ -208,6 +233,7 @@ public final class Visit {
         Program program = idle ? withObservation(after).then(after.readBack()) : after.program();
         Outcome outcome = worker.tested().run(stateProgram, program);
         Trace trace = outcome.trace();
+        // The completion is null if the call did not return.
         Trace.Completion completion = trace.completion(callNumber());
         boolean returnedWithoutInjection = completion != null && !completion.injected();
         if (call.has(Arg.FAIL_NTH) && outcome.failure() == null && returnedWithoutInjection) {
@@ -220,14 +246,14 @@ public final class Visit {
         int steps = (int) (trace.instructions() / SearchBudget.STEP_INSTRUCTIONS);
         // MISSED_PATCH is only a placeholder. The caller sets the real result.
         Transition transition =
-                new Transition(state, move, after.program(), reach, steps, Result.MISSED_PATCH, List.of(), List.of());
+                unobservedTransition(state, move, after.program(), reach, steps, Result.MISSED_PATCH);
         return new MadeCall(transition, after, outcome, code);
     }
 
     /**
-     * Adds the transition of a call that did not run the patch, without examining its effect. The base runs the program
-     * in only two cases: the program has failed, or the call may be a regression and another call of the program ran
-     * changed code.
+     * Adds the transition of a call that did not run the patch, without examining its effect. An earlier call of the
+     * program may still have run changed code and broken this call. So if that is possible, the base runs the program
+     * too, to look for a regression.
      */
     private Outcome addMiss(MadeCall call) {
         Outcome outcome = call.outcome;
@@ -240,7 +266,8 @@ public final class Visit {
     /**
      * Reads the pages back after a call, and adds its transition.
      *
-     * @param base if not null, it makes the call too, to show its path through the old code and its pages
+     * @param base the base if it is to make the call too, otherwise null. Its run shows which of the code that the
+     *     patch removes the call uses, and whether the pages differ between the kernels
      * @param needsKey whether to compute the {@link JobResult.TestedTransition#key} of the state after the call
      */
     private Outcome readBack(MadeCall call, @Nullable Subject base, boolean needsKey) {
@@ -258,13 +285,14 @@ public final class Visit {
         Outcome theirs = null;
         Reach reach = unjudged.reach();
         int firstTestedCall = unjudged.idle() ? 1 : callNumber();
+        // Some outcomes, such as an early end, are a bug only if the base does better.
         boolean needsVerdictOfBase = Regression.possible(ours, firstTestedCall);
         if (observesPages) {
-            Behaviour ourView = Behaviour.of(program, ours.trace(), callNumber(), Map.of());
+            Behaviour ourView = Behaviour.of(program, ours.trace(), callNumber(), /* startCounters= */ Map.of());
             pages = ourView.pages();
             if (base != null) {
                 theirs = base.run(stateProgram, program);
-                Behaviour baseView = Behaviour.of(program, theirs.trace(), callNumber(), Map.of());
+                Behaviour baseView = Behaviour.of(program, theirs.trace(), callNumber(), /* startCounters= */ Map.of());
                 if (unjudged.ranPatch()) {
                     boolean differs = !ourView.differencesFrom(baseView).isEmpty();
                     reach = withPathOnBase(reach, theirs.trace(), differs);
@@ -275,7 +303,7 @@ public final class Visit {
 
         Result result = judgeWithBaseIf(needsVerdictOfBase, ours);
         Transition transition = new Transition(
-                state, unjudged.move(), unjudged.program(), reach, unjudged.steps(), result, pages, List.of());
+                state, unjudged.move(), unjudged.program(), reach, unjudged.steps(), result, pages, /* differences= */ List.of());
         add(transition, call.code, needsKey ? call.after.key(pages) : NO_KEY);
         if (theirs != null && result == Result.PASSED && theirs.paused()) {
             addPageDifference(transition, call.after, ours, theirs);
@@ -283,9 +311,11 @@ public final class Visit {
         return ours;
     }
 
-    /** Judges an outcome. The base runs the same program if that is {@code wanted}, or if the program has failed. */
-    private Result judgeWithBaseIf(boolean wanted, Outcome ours) {
-        Subject base = wanted || ours.failure() != null ? worker.base() : null;
+    /**
+     * Judges an outcome. First the base runs the same program, if {@code wantsBase} is set or the program has failed.
+     */
+    private Result judgeWithBaseIf(boolean wantsBase, Outcome ours) {
+        Subject base = wantsBase || ours.failure() != null ? worker.base() : null;
         return judge(ours, base == null ? null : base.run(stateProgram, ours.program()));
     }
 
@@ -303,8 +333,9 @@ public final class Visit {
     }
 
     /**
-     * Reports the failures of both kernels, and any regression: a call that works only on the base. A regression does
-     * not make the result FAILED, since it is confirmed only later.
+     * Returns the result of a program, and adds the failures of both kernels to the job's result. Also reports any
+     * <em>regression</em>, which is a call that works only on the base. A regression does not make the result FAILED,
+     * since it is confirmed only later.
      */
     private Result judge(Outcome ours, @Nullable Outcome theirs) {
         worker.report(/* earlier= */ List.of(), ours, theirs);
@@ -312,6 +343,7 @@ public final class Visit {
             return Result.FAILED_PRIVATELY;
         }
         if (ours.failure() == null && theirs != null) {
+            // Look for a regression.
             worker.compare(ours, theirs);
         }
         if (ours.failure() != null) {
@@ -322,10 +354,8 @@ public final class Visit {
 
     /** Whether any call of a program has run changed code. */
     private boolean ranChangedCode(Outcome outcome) {
-        return !outcome.trace()
-                .code()
-                .within(worker.kernels().patch().changed())
-                .isEmpty();
+        Code executed = outcome.trace().code();
+        return !executed.within(worker.kernels().patch().changed()).isEmpty();
     }
 
     /** Whether an outcome has a failure that may be a security bug. */
@@ -341,8 +371,12 @@ public final class Visit {
         return after.program(after.observation(/* withCounters= */ true)).then(after.readBack());
     }
 
-    /** Makes a call again on both kernels with all observables, and adds its transition. */
-    private Outcome compare(Transition unjudged, Code code, AddressSpace after, Subject base) {
+    /**
+     * Runs the {@link #comparisonProgram} of a call on both kernels, and adds a transition with the differences between
+     * them.
+     */
+    private Outcome compareKernels(Transition unjudged, Code code, AddressSpace after, Subject base) {
+        // "earlier" would be another program to run first. None is needed here.
         Subject.Observed ourView = worker.tested().observe(/* earlier= */ null, stateProgram, comparisonProgram(after));
         Subject.Observed baseView = base.observe(/* earlier= */ null, stateProgram, comparisonProgram(after));
         Transition transition = unjudged.with(judge(ourView.outcome(), baseView.outcome()));
@@ -370,12 +404,14 @@ public final class Visit {
 
     /** Adds the state after a call to the job's result if its pages differ from those of the base. */
     private void addPageDifference(Transition transition, AddressSpace after, Outcome ours, Outcome theirs) {
-        ComparablePages ourView = pageFacts(ours);
-        ComparablePages baseView = pageFacts(theirs);
+        ComparablePages ourView = pageProperties(ours);
+        ComparablePages baseView = pageProperties(theirs);
         List<String> differing = List.copyOf(ourView.differencesFrom(baseView));
         if (differing.isEmpty() || !Transition.comparable(List.of(transition.move()))) {
             return;
         }
+        // The key identifies the pair of states: the state on our kernel, and the pages that a process sees on the
+        // base.
         String keyOfBothStates =
                 Digest.of(after.key(transition.pages()), baseView.visible().toString());
         worker.result()
@@ -390,12 +426,12 @@ public final class Visit {
     }
 
     /**
-     * Returns the facts, such as flags, about the pages after the call. If the QEMU plugin cannot read the same
-     * structures in both kernels, only the facts that user space sees are returned.
+     * Returns the properties of the pages after the call, such as their flags. Some properties are read from kernel
+     * structures by the QEMU plugin. These are left out unless the plugin can read the same structures in both kernels.
      */
-    private ComparablePages pageFacts(Outcome outcome) {
-        ComparablePages facts = ComparablePages.of(outcome.program(), outcome.trace(), callNumber());
-        return worker.kernels().readAlike() ? facts : facts.visibleOnly();
+    private ComparablePages pageProperties(Outcome outcome) {
+        ComparablePages properties = ComparablePages.of(outcome.program(), outcome.trace(), callNumber());
+        return worker.kernels().readAlike() ? properties : properties.visibleOnly();
     }
 
     /**

@@ -42,13 +42,16 @@ import java.util.stream.IntStream;
  *
  * <ol>
  *   <li>Run the cases that have no swept race, and <em>profile</em> each race: find where its call can be preempted.
- *   <li>Run each race with its <em>likely</em> delays, which hit accesses to shared kernel memory and unlocks.
+ *   <li>Run each race with its <em>likely</em> delays, the delays most likely to show a bug. They preempt the call
+ *       where it accesses shared kernel memory or releases a lock.
  *   <li>Run each race with the other delays, or with a sample of them.
  * </ol>
  *
+ * <p>The <em>outcome</em> of a run, an {@link Answer}, is the set of values that the test asks to see.
+ *
  * <p>To compare two kernels, {@link #lookFor} searches for the outcomes that only the other kernel has shown, and
- * {@link #confirmAgainst} finds the differences that are only noise. The {@link Scheduler} runs all jobs, so the
- * outcomes do not depend on the {@link Engine}.
+ * {@link #confirmAgainst} finds the differences that are only noise. An {@link Engine} executes the jobs, and
+ * the {@link Scheduler} hands them out in such a way that every engine gives the same outcomes.
  */
 public final class Sweep implements Column {
     /**
@@ -57,7 +60,10 @@ public final class Sweep implements Column {
      */
     private static final int SEARCH_RADIUS = 300;
 
-    /** Watches a sweep. The sweep ends when {@link #requested} returns true. */
+    /**
+     * Receives a sweep's results and its progress ({@link #at}). The listener can also stop the sweep, by returning
+     * true from {@link #requested}.
+     */
     public interface Listener extends Stop, Progress {
         /** Takes each result, to judge its failures. */
         void take(JobResult result);
@@ -84,7 +90,8 @@ public final class Sweep implements Column {
         @Override
         public void accept(JobResult result) {
             listener.take(result);
-            if (!listener.requested()) {
+            boolean stopRequested = listener.requested();
+            if (!stopRequested) {
                 show();
             }
         }
@@ -117,8 +124,8 @@ public final class Sweep implements Column {
 
     private List<Litmus.Case> cases = List.of();
 
-    /** How far the delays of the races were swept, for the report. */
-    private String sweptExtent = "no sweep finished";
+    /** The sentence of the report that says which delays were tried. Each finished phase replaces it. */
+    private String delaysDescription = "no sweep finished";
 
     /** How many likely delays the budget has left out. */
     private long delaysLeftOut;
@@ -154,7 +161,8 @@ public final class Sweep implements Column {
 
     private void runCasesAndProfileRaces() {
         cases.forEach(source::addCase);
-        // A case runs once unless it has delay=* (a preempted call) or fail-nth=* (an injected call).
+        // A case runs many times if it has delay=* or fail-nth=*. preempted() and injected() are the positions of the
+        // calls with these two arguments. If no case has either, the total number of runs is known already.
         boolean eachCaseRunsOnce = cases.stream()
                 .allMatch(
                         testCase -> testCase.preempted() == Program.NO_CALL && testCase.injected() == Program.NO_CALL);
@@ -176,25 +184,29 @@ public final class Sweep implements Column {
             source.addSchedules(race, race.likelyDelays(exhaustive));
         }
         if (runJobs()) {
-            sweptExtent = describeLikelyDelays();
+            delaysDescription = describeLikelyDelays();
         }
     }
 
     private void runOtherDelays(boolean exhaustive) {
         source.races().forEach(race -> source.addSchedules(race, race.otherDelays(exhaustive)));
         if (runJobs()) {
-            sweptExtent = describeAllDelays(exhaustive);
+            delaysDescription = describeAllDelays(exhaustive);
         }
     }
 
     /** Runs the planned jobs, and the jobs that their results add. Returns whether all have run. */
     private boolean runJobs() {
-        if (listener.requested()) {
+        if (isStopRequested()) {
             return false;
         }
         progress.show();
         untilInterrupted(() -> Scheduler.runAll(source, engine, listener));
-        return !listener.requested();
+        return !isStopRequested();
+    }
+
+    private boolean isStopRequested() {
+        return listener.requested();
     }
 
     /**
@@ -216,24 +228,27 @@ public final class Sweep implements Column {
         return delaysLeftOut > 0;
     }
 
-    /** Returns the {@link #sweptExtent} after the second phase. */
+    /** Returns the {@link #delaysDescription} after the second phase. */
     private String describeLikelyDelays() {
         if (exceedsBudget()) {
             return "the budget left out " + Phrases.count(delaysLeftOut, "schedule") + " at shared accesses or unlocks";
         }
+        // points() is a race's profile. The profile is complete if it lists every shared access of the call.
         if (source.races().stream().allMatch(race -> race.points().complete())) {
             return "swept every shared access";
         }
-        return runner.image().recording() == null
+        boolean cannotRecordAccesses = runner.image().recording() == null;
+        return cannotRecordAccesses
                 ? "swept the unlocks; shared accesses need --tree"
                 : "swept only some shared accesses, since a call sleeps or makes too many";
     }
 
-    /** Returns the {@link #sweptExtent} after the third phase. */
+    /** Returns the {@link #delaysDescription} after the third phase. */
     private String describeAllDelays(boolean exhaustive) {
         if (exhaustive || source.races().stream().allMatch(SweptRace::sampleHasEveryInstruction)) {
             return "swept every instruction";
         }
+        // The end of a race's profile is the number of instructions within which its call has returned.
         long instructions =
                 source.races().stream().mapToLong(race -> race.points().end()).sum();
         return describeLikelyDelays() + "; sampled the " + Phrases.count(instructions, "instruction")
@@ -241,13 +256,15 @@ public final class Sweep implements Column {
     }
 
     /**
-     * Looks harder for the outcomes that only another kernel's sweep has, since a sample may have missed them.
+     * Searches for the outcomes that another kernel's sweep has seen and this sweep has not. This sweep may only have
+     * missed the right delay, so it tries all delays near the delay at which the other kernel had the outcome.
      *
      * @throws GuestException if QEMU fails
      */
     public void lookFor(Sweep other) {
         for (SweptRace race : source.races()) {
-            // The tally of an outcome tells how it was first reached: the order of the racing calls, and the delay.
+            // The tally of an outcome describes the first run that had it. A case may have several races, called
+            // variants, which differ in the roles of the calls and the number of CPUs.
             other.runsOf(race.testCase()).tallies().forEach((outcome, tally) -> {
                 boolean isFromSameRace = tally.variant().equals(race.variant());
                 if (isFromSameRace && !runsOf(race.testCase()).has(outcome)) {
@@ -278,13 +295,16 @@ public final class Sweep implements Column {
 
     private void findNoisyCases(Sweep base) {
         for (Litmus.Case testCase : cases) {
+            // The behaviours are the distinct outcomes, without measurements such as costs and counters.
             List<Answer> ours = runsOf(testCase).behaviours();
             List<Answer> theirs = base.runsOf(testCase).behaviours();
+            // A case with a fixed delay or fail-nth is not comparable: the number hits another place in each build.
             boolean comparable = testCase.comparable() && isComplete(testCase) && base.isComplete(testCase);
             if (comparable && !Set.copyOf(ours).equals(Set.copyOf(theirs))) {
-                listener.at("confirming differences", 0, 0);
+                listener.at("confirming differences", /* steps= */ 0, /* max= */ 0);
                 // The difference is noise if it lies only in values that vary between runs on the same kernel.
-                if (new UnsteadyFacts(testCase, runner, base.runner).explain(ours, theirs, listener)) {
+                boolean isNoise = new UnsteadyFacts(testCase, runner, base.runner).explain(ours, theirs, listener);
+                if (isNoise) {
                     noisyCases.add(testCase);
                 }
             }
@@ -299,7 +319,7 @@ public final class Sweep implements Column {
 
     @Override
     public boolean isComplete(Litmus.Case testCase) {
-        return !runsOf(testCase).isIncomplete() && !listener.requested();
+        return !runsOf(testCase).isIncomplete() && !isStopRequested();
     }
 
     @Override
@@ -308,8 +328,8 @@ public final class Sweep implements Column {
     }
 
     /**
-     * Returns the racing, failing and killed calls of the first run with the given outcome; empty if there was no such
-     * run.
+     * Describes the first run that had an outcome, by listing its calls that race, have an injected failure, or are
+     * killed. Returns the empty string if no run had the outcome.
      */
     @Override
     public String describeRun(Litmus.Case testCase, Answer outcome) {
@@ -317,6 +337,8 @@ public final class Sweep implements Column {
         if (first == null) {
             return "";
         }
+        // A run's program may add or reorder calls. numbers() gives the position of each of the case's calls in that
+        // program, counted from 1.
         return first.variant().numbers().stream()
                 .map(number -> first.program().calls().get(number - 1))
                 .filter(call -> call.has(Arg.FAIL_NTH) || call.has(Arg.RACE) || call.has(Arg.KILL))
@@ -329,7 +351,7 @@ public final class Sweep implements Column {
         return List.of(release);
     }
 
-    /** Whether a run has passed the checks of TLB maintenance only thanks to this exemption. */
+    /** Whether a run has relied on an exemption, which is a permitted exception to the rules for TLB maintenance. */
     @Override
     public boolean needs(Exemption exemption) {
         return results.statistics().get(CounterGroup.EXEMPTION, Output.lower(exemption)) > 0;
@@ -357,7 +379,7 @@ public final class Sweep implements Column {
                     statistics.get(Counter.OVERLAPPED)));
         }
         if (!source.races().isEmpty()) {
-            lines.add(sweptExtent);
+            lines.add(delaysDescription);
         } else if (results.neverOverlapped()) {
             lines.add("to make them overlap, put delay=* next to race=");
         }
@@ -365,6 +387,8 @@ public final class Sweep implements Column {
             lines.add(Phrases.count(statistics.get(Counter.INJECTED), "injected failure"));
         }
         lines.add(Phrases.count(statistics.get(Counter.CHECKED_FOR_LEAKS), "run") + " checked for leaks");
+        // Add notes on runs without an outcome, on results that did not come from one ordinary system call ("detours"),
+        // and on runs that were left out.
         lines.addAll(results.withoutOutcome());
         lines.addAll(results.detours());
         lines.addAll(source.notes());
@@ -372,7 +396,10 @@ public final class Sweep implements Column {
         return lines;
     }
 
-    /** Returns a statement for each fact (a value that the test asks to see) that the kernel has not reported. */
+    /**
+     * Returns a line for each <em>fact</em> that the kernel has not reported. A fact is a value that the test asks to
+     * see.
+     */
     public Set<String> unknownFacts() {
         Set<String> lines = new LinkedHashSet<>();
         for (Litmus.Case testCase : cases) {

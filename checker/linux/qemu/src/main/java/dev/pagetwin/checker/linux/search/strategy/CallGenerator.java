@@ -24,17 +24,22 @@ import java.util.Set;
  * numbers in the draws are tuned odds: {@code dice.oneIn(8)} is true one time in 8, {@code chance(6, 8)} six times in
  * 8, and a value that is listed twice in {@code dice.of} is twice as likely.
  *
+ * <p>Every argument of a call is an int, and {@code call.has(arg)} means that the argument is not at its default. For
+ * example, an mmap without {@link Arg#MAP} is anonymous. The <em>setup</em> is a program's first call. It holds settings
+ * such as the folio order, and whether the program's file is on a disk ({@link Arg#FILE}). An <em>access</em> is a call
+ * that only reads or writes memory. {@code mm} is the number of a process.
+ *
  * <p>The <em>focus</em> is the range of the previous call. A program is <em>unchecked</em> if the specification does
  * not judge its reads, which allows mappings that the specification does not model. A <em>granule</em> is the 16 bytes
  * that share one MTE tag.
  *
  * @param memory the specification's state before the call
- * @param shape the choices that hold for the whole program
+ * @param shape the random choices that hold for the whole program, such as how many mappings have MTE tags
  */
 record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dice dice) {
     /**
-     * Up to this size of the test range, pages are drawn uniformly. In a larger range, calls would then rarely share a
-     * page.
+     * Pages are drawn uniformly from a test range of at most this size. In a larger range, uniform draws would rarely
+     * give two calls the same page.
      */
     private static final int MAX_UNIFORM_PAGES = 128;
 
@@ -76,12 +81,17 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         boolean undoesEarlierCall = CallTable.row(type).has(CallRow.Flag.UNDOES);
         // A call that undoes another, such as munlock, covers a whole VMA more often than other calls do.
         boolean usesWholeVma = !type.access() && type.takes(Arg.LEN) && dice.oneIn(undoesEarlierCall ? 2 : 8);
-        return on(type, usesWholeVma ? wholeVma(AddressSpace.on(Call.of(type), range)) : range);
+        return on(type, usesWholeVma ? wholeVma(defaultCallOn(type, range)) : range);
+    }
+
+    /** Returns a call on a range, with all other arguments at their defaults. */
+    private static Call defaultCallOn(CallType type, Range range) {
+        return AddressSpace.on(Call.of(type), range);
     }
 
     /** Draws a call of a type on exactly this range. */
     Call on(CallType type, Range range) {
-        Call call = AddressSpace.on(Call.of(type), range);
+        Call call = defaultCallOn(type, range);
         for (Arg arg : type.args()) {
             if (!NOT_DRAWN.contains(arg)) {
                 call = call.with(arg, drawArgument(arg, call, range));
@@ -94,14 +104,15 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         // Neither device memory nor a file on a disk can have PROT_MTE.
         boolean untaggableBacking =
                 call.has(Arg.DEVICE) || (call.has(Arg.MAP) && memory.setup().has(Arg.FILE));
-        // If the kernel lacks a feature for the call, that may be MTE, so PROT_MTE is dropped then too.
+        // lacks() returns a feature that the call needs and the kernel does not have, or null. The missing feature may
+        // be MTE, so PROT_MTE is dropped in that case too.
         if (untaggableBacking || kernel.lacks(memory.setup(), call) != null) {
             return call.with(Arg.MTE, false);
         }
         return call;
     }
 
-    /** The whole VMA that has a call's first page. */
+    /** Returns the pages of the whole VMA that contains the first page of a call. */
     Range wholeVma(Call call) {
         int first = call.va();
         int end = first + 1;
@@ -145,11 +156,12 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         int fewPages = 1 + dice.below(4);
         int wholeHalfOrQuarter = Math.max(1, memory.pages() >> dice.below(3));
         int len = dice.of(1, 1, fewPages, wholeHalfOrQuarter);
-        // An access covers a whole folio a third as often as other calls do.
-        int outOf = type.access() ? 24 : 8;
+        // The shape says how many of 8 calls cover a whole folio. An access does so a third as often.
+        int outOf = type.access() ? 3 * 8 : 8;
         if (type == CallType.COLLAPSE || chance(shape.wholeFoliosInEight(), outOf)) {
             len = 1 << memory.setup().get(Arg.ORDER);
         }
+        // These calls touch each of their pages, so the shape limits their length.
         if (type.access() || type == CallType.UFFD_COPY) {
             len = Math.min(len, shape.maxAccess());
         }
@@ -181,11 +193,14 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
     }
 
     /**
-     * Moves a range into the test range, and mostly aligns it if its length is a power of two. Returns its first page.
+     * Returns a first page at or below {@code va} from which {@code len} pages fit into the test range. If {@code len}
+     * is a power of two, the page is usually aligned to it.
      */
     private int fitIntoTestRange(int va, int len) {
         boolean align = Integer.bitCount(len) == 1 && !dice.oneIn(6);
-        return Math.min(align ? va - va % len : va, memory.pages() - len);
+        int first = align ? va - va % len : va;
+        int lastPossible = memory.pages() - len;
+        return Math.min(first, lastPossible);
     }
 
     /**
@@ -200,7 +215,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
             case MAP -> shape.mapWeights().draw(dice);
             case OFF -> drawFileOffset(vma, range);
             case PROT -> drawProtection(type, vma);
-            // An mmap asks for PROT_MTE three times as often as other calls do.
+            // The shape says how many of 4 mmaps ask for PROT_MTE. Other calls ask a third as often.
             case MTE -> flag(chance(shape.taggedInFour(), mmap ? 4 : 12));
             case POPULATE -> flag(dice.oneIn(mmap ? 8 : 2));
             case NORESERVE -> flag(dice.oneIn(memory.unchecked() ? 3 : 20));
@@ -209,20 +224,27 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
             case WIDE -> flag(shape.wide() && mayBeWide(call, range));
             case TO -> drawDestination(type, range);
             case GROW -> drawGrowth(call, range);
+            // MREMAP_DONTUNMAP is invalid if the range grows, and for hugetlb pages.
             case DONTUNMAP -> call.has(Arg.GROW) || memory.hugetlb() ? 0 : anyValue(arg);
             case CHILD -> drawOtherProcess(range.mm());
+            // The number of child processes. logarithmic(n) draws from 1 to n, and favours small numbers.
             case COUNT -> dice.oneIn(6) ? MANY_CHILDREN : dice.logarithmic(3);
             case GRANULE -> drawFirstGranule();
             case GRANULES -> drawGranuleCount(call);
             case DATA, TAG -> drawStoredValue(arg);
+            // Whether the stored value counts up from page to page, or from granule to granule.
             case VARY -> shape.fewValues() ? arg.parse("no") : oneOf(arg, "by-page", "by-page", "by-granule");
             case IO -> drawIoMode();
+            // Whether a userfaultfd call write-protects the pages.
             case WP -> flag(chance(type == CallType.UFFD_PROTECT ? 3 : 1, 4));
+            // Whether a userfaultfd registration may replace one for write protection. Some kernels refuse that.
             case ENDS_WP -> flag(vma.has(Vma.Flag.UFFD_WP) && kernel.has(Feature.UFFD_ENDS_WP));
             case ORDER -> drawFolioOrder(type);
             // Whether smaller folio orders are enabled stays as in the program's setup.
             case SMALLER -> memory.setup().get(arg);
+            // Whether a buffer for tags ends before the tags of the last page.
             case CUT -> flag(dice.oneIn(4));
+            // The NUMA node, and the system call that migrates the pages to it.
             case NODE -> dice.oneIn(4) ? 0 : 1;
             case VIA -> dice.weighted(/* move_pages */ 24, /* mbind */ 8, /* migrate_pages */ 1);
             // These two keep their defaults.
@@ -300,6 +322,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return inPlace || dice.oneIn(5) ? dice.logarithmic(4) : 0;
     }
 
+    /** Draws any process other than {@code mm}. */
     private int drawOtherProcess(int mm) {
         return (mm + 1 + dice.below(Memory.PROCESSES - 1)) % Memory.PROCESSES;
     }
@@ -321,7 +344,10 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return dice.of(1, 1, restOfPage, dice.logarithmic(restOfPage));
     }
 
-    /** Draws the data or the tag to store. With few values, pages become equal, so that KSM can merge them. */
+    /**
+     * Draws the data or the tag to store. A shape with {@code fewValues} stores only 0 and 1, so that pages become
+     * equal and KSM can merge them.
+     */
     private int drawStoredValue(Arg arg) {
         if (shape.fewValues()) {
             return dice.below(2);
@@ -329,6 +355,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return dice.oneIn(10) ? 0 : anyValue(arg);
     }
 
+    /** Draws how a call reads or writes the file. Only a file on a disk has other modes than buffered I/O. */
     private int drawIoMode() {
         if (!memory.setup().has(Arg.FILE)) {
             return Arg.IO.parse("buffered");
@@ -337,8 +364,8 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
     }
 
     /**
-     * Draws a folio order, at most the order in the program's setup. A thp call favours that largest order. Other calls
-     * favour order 0.
+     * Draws a folio order, at most the order in the program's setup. A call of type {@code THP} favours that largest
+     * order, and other calls favour order 0.
      */
     private int drawFolioOrder(CallType type) {
         int largest = memory.setup().get(Arg.ORDER);

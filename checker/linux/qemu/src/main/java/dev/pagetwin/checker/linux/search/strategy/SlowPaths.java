@@ -54,14 +54,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * there is no patch, or the patch changes one of its source files. A path that is not relevant may get one trial job.
  * That happens if a changed function has still not run when the search has used its usual budget. If the trial runs
  * changed code that nothing else has run, the path becomes relevant.
+ *
+ * <p>The search takes jobs from {@link #next}, and hands their results to {@link #learn}. Its budget is measured in
+ * <em>steps</em>. The {@link Corpus} holds its <em>transitions</em>, each a call that was tested in one state of memory.
+ * A {@link StartState} describes a prepared mapping. It has one <em>value</em> in each <em>dimension</em>; for example,
+ * {@code folio=contpte} is a value of the dimension {@code folio}.
  */
 public final class SlowPaths implements Source {
     /** The most programs with gigantic pages in one job. */
     private static final int GIGANTIC_PER_JOB = 8;
 
     /**
-     * The {@code fail-nth} of the one hibernation with an injected failure. The value is meant to hit the allocation of
-     * a buffer for saved tags.
+     * One hibernation has an injected failure, and this is the number of the allocation that fails. The number is meant
+     * to hit the allocation of a buffer for saved tags.
      */
     private static final int FAILING_TAG_BUFFER = 8;
 
@@ -141,16 +146,19 @@ public final class SlowPaths implements Source {
      * Queues all hibernations. The budget lets only the first few run, so the order matters:
      *
      * <ol>
-     *   <li>The fixed programs of the {@link Promise}s that need the larger guest. They have many kinds of page.
+     *   <li>The fixed programs that need the larger guest, among the tests of the {@link Promise}s (the kernel's
+     *       guarantees to user space). These programs have many kinds of page.
      *   <li>One program for each start state with tags.
-     *   <li>Three leak checks, one after each of the first three start states. They check a hibernation with a failing
-     * allocation, a normal hibernation, and a hibernation whose image does not fit into swap.
      * </ol>
+     *
+     * <p>A check for memory leaks is queued after each of the first three start states. These checks run a hibernation
+     * with a failing allocation, a normal hibernation, and a hibernation whose image does not fit into swap.
      */
     private void planHibernations() {
         for (Promise promise : Promise.ALL) {
             for (Program program : promise.programs()) {
-                // lacks() returns a feature that the kernel is missing, or null if it can run the program.
+                // Arg.RAM asks for a larger guest. lacks() returns null if the kernel has every feature that the
+                // program needs.
                 if (program.uses(Arg.RAM) && kernel.lacks(program) == null) {
                     hibernations.add(new Run(Path.HIBERNATION, List.of(program), /* checksLeaks= */ false));
                 }
@@ -158,18 +166,20 @@ public final class SlowPaths implements Source {
         }
         Deque<Call> callsToCheckForLeaks = new ArrayDeque<>(List.of(
                 HIBERNATE.with(Arg.FAIL_NTH, FAILING_TAG_BUFFER), HIBERNATE, HIBERNATE.with(Arg.NO_ROOM, true)));
-        StartState manyPages = StartState.parse(kernel.has(Feature.MTHP) ? "folio=contpte" : "default");
+        // The leak checks use a large folio if the kernel has mTHP.
+        StartState stateForLeakChecks = StartState.parse(kernel.has(Feature.MTHP) ? "folio=contpte" : "default");
         for (StartState state : statesWithTags()) {
             planHibernation(state, HIBERNATE, /* checksLeaks= */ false);
             if (!callsToCheckForLeaks.isEmpty()) {
-                planHibernation(manyPages, callsToCheckForLeaks.remove(), /* checksLeaks= */ true);
+                planHibernation(stateForLeakChecks, callsToCheckForLeaks.remove(), /* checksLeaks= */ true);
             }
         }
     }
 
     /**
-     * Returns one state for each value of the {@link #DIMENSIONS}, if it has tags. The order is the last value of each
-     * dimension, then the last but one, and so on, so the least usual values come first.
+     * Returns start states with MTE tags. Each is the default state, changed to have one value of the {@link
+     * #DIMENSIONS}. A dimension lists its least usual values last, and these should be tested first. So the last values
+     * of all dimensions come first, then their last values but one, and so on.
      */
     private Set<StartState> statesWithTags() {
         List<Dimension.Value> values = new ArrayList<>();
@@ -177,6 +187,7 @@ public final class SlowPaths implements Source {
         values.sort(Comparator.comparingInt(SlowPaths::positionFromEnd));
         Set<StartState> states = new LinkedHashSet<>();
         for (Dimension.Value value : values) {
+            // vary() returns a valid state like the default that has this value, or null if there is no such state.
             StartState state = corpus.validStartStates().vary(StartState.DEFAULT, List.of(value));
             if (state != null && hasTags(state)) {
                 states.add(state);
@@ -190,7 +201,7 @@ public final class SlowPaths implements Source {
         return !state.is("tags=none") || state.is("guest=tagging");
     }
 
-    /** Returns 1 for the last value of a dimension, 2 for the one before it, and so on. */
+    /** Returns 1 for the last value of a dimension, 2 for the last but one, and so on. */
     private static int positionFromEnd(Dimension.Value value) {
         List<Dimension.Value> values = valuesOfSameDimension(value);
         return values.size() - values.indexOf(value);
@@ -231,14 +242,16 @@ public final class SlowPaths implements Source {
         if (singlePage == null) {
             return null;
         }
+        // The state now has one PMD-sized hugetlb page. The largest hugetlb order turns that into a gigantic page.
         return programInLargerGuest(
                 new State(singlePage, state.moves()),
                 setup -> setup.with(Arg.RAM, "gigantic").with(Arg.HUGETLB, Arg.HUGETLB.max()),
-                List.of());
+                /* more= */ List.of());
     }
 
     /**
-     * Returns the calls of a state, {@code more} calls and the read-back, or null if they cannot be made.
+     * Returns a program for a larger guest. It builds a state, makes the calls in {@code more}, and reads the pages
+     * back. Returns null if one of these calls is impossible.
      *
      * @param resize changes the program's setup call so that it asks for a larger guest
      */
@@ -248,6 +261,7 @@ public final class SlowPaths implements Source {
             return null;
         }
         Call largerSetup = resize.apply(small.program().setup());
+        // An AddressSpace models the effect of calls. Model the same calls again, after the new setup call.
         AddressSpace large = small.replaying(largerSetup, small.program(more).calls());
         return large == null ? null : large.program(large.readBack());
     }
@@ -259,11 +273,12 @@ public final class SlowPaths implements Source {
         if (spent < stepsBeforeStart) {
             return null;
         }
-        // The search has gone on beyond its usual budget, and a changed function has still not run.
-        boolean triesOtherPath =
+        // A trial is due if the search has gone beyond its usual budget, and a changed function has still not run. The
+        // distance FAR means the latter.
+        boolean isTrialDue =
                 spent > SearchBudget.FOR_PATCH.steps() && corpus.maxUsefulDistance() == Corpus.Distance.FAR;
         List<Path> candidates = new ArrayList<>();
-        if (triesOtherPath && !awaitingTrial.isEmpty()) {
+        if (isTrialDue && !awaitingTrial.isEmpty()) {
             candidates.add(awaitingTrial.remove());
         }
         for (Path path : relevant) {
@@ -287,6 +302,7 @@ public final class SlowPaths implements Source {
 
         @Override
         public void run(Worker worker) {
+            // requested() tells whether the search is to stop.
             for (int i = 0; i < programs.size() && !worker.requested(); i++) {
                 Program program = programs.get(i);
                 List<Outcome> outcomes = checksLeaks
@@ -302,6 +318,7 @@ public final class SlowPaths implements Source {
          */
         private void compareAndCount(Worker worker, Outcome ours) {
             worker.compare(ours);
+            // The run has ended early for a reason that is no bug, such as a lack of memory. It is not counted.
             if (ours.abandoned() != null) {
                 return;
             }
@@ -337,8 +354,10 @@ public final class SlowPaths implements Source {
     public void learn(Job job, JobResult result) {
         Run run = (Run) job;
         Code changed = corpus.kernels().patch().changed();
+        // The counter has only the programs that were not abandoned.
         abandonedPrograms += run.programs.size() - result.statistics().get(Counter.SLOW_PROGRAMS);
-        boolean ranNewChangedCode = Code.of(result.coverage()).within(changed).missingIn(coverageBeforeLastJob) > 0;
+        Code changedCodeRun = Code.of(result.coverage()).within(changed);
+        boolean ranNewChangedCode = changedCodeRun.missingIn(coverageBeforeLastJob) > 0;
         if (ranNewChangedCode) {
             relevant.add(run.path);
         }
@@ -352,6 +371,7 @@ public final class SlowPaths implements Source {
         }
     }
 
+    /** Returns the numbers of tests that were not run, by the label that the report gives them. */
     @Override
     public Map<String, Long> leftOut() {
         String hibernationReason = kernelResumes ? whyLeftOut(Path.HIBERNATION) : ", since the kernel did not resume";

@@ -12,23 +12,22 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * Chooses the {@link Probe} for a piece of the patched kernel's source: the instructions whose execution shows that the
- * piece ran. The source is seen as a list of {@link Unit}s, each a statement, a declaration or a directive.
+ * Chooses the {@link Probe} for a piece of the patched kernel's source. A <em>probe</em> is a set of instructions: the
+ * piece counts as covered if at least one of them has run. The source is seen as a list of {@link Unit}s. A unit is a
+ * statement, a declaration, a directive, a label, a brace, or the head of a branch or loop ({@code Kind.CONTROL}).
  *
- * <p>The line table gives most statements instructions of their own. For a unit without any, other code stands in:
+ * <p>The line table, which maps source lines to instructions, gives most statements instructions of their own. For a
+ * unit without instructions, other code stands in. A macro, variable or type is represented by the code that uses it,
+ * and a function's signature by its body. An {@code #if} is represented by the code that it encloses, and a statement
+ * or label by a neighbouring statement of the same block.
  *
- * <ul>
- *   <li>for a macro, variable or type, the code that uses it;
- *   <li>for a function's signature, the function's body;
- *   <li>for an {@code #if}, the code that it encloses;
- *   <li>for a statement or a label, a neighbouring statement of the same block.
- * </ul>
+ * <p>If nothing can stand in, the probe is empty and carries a reason. {@link Probe#NO_CODE} means that there is
+ * nothing to run, so coverage ignores the piece. {@link Probe#OPTIMISED} means that the compiler has left no
+ * instruction. A probe is {@link Probe#built} if it has instructions, and {@link Probe#any} is the union of probes.
  *
- * <p>If nothing can stand in, the probe is empty and says why. For example, {@link Probe#NO_CODE} means that there is
- * nothing to run, and {@link Probe#OPTIMISED} that the compiler has left no instruction. A probe is {@link Probe#built}
- * if it has instructions. An {@code index} is a position in the file's list of units, and a unit's depth is the number
- * of blocks around it. A unit's {@code first()} and {@code last()} are line numbers. An <em>arm</em> is one branch of
- * an {@code #if}.
+ * <p>An {@code index} is a position in the file's list of units, and a unit's depth is the number of blocks around it.
+ * A unit's {@code first()} and {@code last()} are line numbers, and its {@code words()} are its tokens. An <em>arm</em>
+ * is one branch of an {@code #if}.
  */
 final class Probes {
     /** The most files that are searched for uses of a name. A missed use can only lower the reported coverage. */
@@ -47,19 +46,23 @@ final class Probes {
     /** The cached results of {@link #uses}, by {@code PATH:NAME}. */
     private final Map<String, Probe> usesByDefinition = new HashMap<>();
     /** The number of calls of {@link #uses} that are in progress. */
-    private int nesting;
+    private int usesInProgress;
 
     Probes(LineTable table, PatchedTree tree) {
         this.table = table;
         this.tree = tree;
     }
 
-    /** Returns the probe for a source line, which combines the probes of the units on it. Braces do not count. */
+    /**
+     * Returns the probe for a source line: the union of the probes of the units on the line. Braces and empty
+     * statements such as {@code (void)0;} do not count.
+     */
     Probe line(SourceFile file, int line) {
         List<Integer> indexes = new ArrayList<>();
         // Whether the line has a statement, a condition or a definition.
         boolean hasCode = false;
-        for (int index : file.on(line, line).toArray()) {
+        int[] indexesOnLine = file.on(line, line).toArray();
+        for (int index : indexesOnLine) {
             Unit unit = file.units().get(index);
             if (!unit.is(Kind.OPEN, Kind.CLOSE) && !unit.doesNothing()) {
                 indexes.add(index);
@@ -67,8 +70,8 @@ final class Probes {
             }
         }
         // An #ifdef may leave out this line while the rest of its statement or initialiser is compiled.
-        if (conditionals(file).excludes(line) && hasCode) {
-            return conditionals(file).absence(line);
+        if (isLeftOut(file, line) && hasCode) {
+            return whyLeftOut(file, line);
         }
         return Probe.any(indexes.stream().map(index -> probeOfUnit(file, index)));
     }
@@ -82,6 +85,7 @@ final class Probes {
             return probeOfDirective(file, unit);
         }
         Probe own = ownCode(file.path(), unit.first(), unit.last());
+        // A declaration, such as a prototype or an #include, has nothing to run and needs no stand-in.
         if (own.built() || unit.is(Kind.DECLARATION)) {
             return own;
         }
@@ -90,8 +94,8 @@ final class Probes {
         if (inEmptyFunction) {
             return Probe.NO_CODE;
         }
-        if (conditionals(file).excludes(unit.first())) {
-            return conditionals(file).absence(unit.first());
+        if (isLeftOut(file, unit.first())) {
+            return whyLeftOut(file, unit.first());
         }
         if (unit.is(Kind.DEFINITION)) {
             return isAmbiguous(file, unit) ? Probe.AMBIGUOUS : uses(file, unit);
@@ -117,11 +121,10 @@ final class Probes {
      * defines the same name, and it is not known which of the two arms was built.
      */
     private boolean isAmbiguous(SourceFile file, Unit unit) {
-        Conditionals arms = conditionals(file);
         return file.units().stream()
                 .anyMatch(other -> other.name().equals(unit.name())
-                        && !arms.excludes(other.first())
-                        && !arms.builtWith(unit.first(), other.first()));
+                        && !isLeftOut(file, other.first())
+                        && !provesCompiled(file, other, unit.first()));
     }
 
     /** Returns the probe for the whole function that contains a line. */
@@ -152,9 +155,11 @@ final class Probes {
     }
 
     /**
-     * Returns the probe for a line that the compiler has folded, that is, merged into nearby code so that it has no
-     * instruction. This happens to goto labels, jumps and assignments without a call. The probe shows only that the
-     * line may have run. For any other line the result is {@link Probe#OPTIMISED}.
+     * Returns the probe for a line that the compiler has <em>folded</em>: merged into nearby code, so that the line has
+     * no instruction of its own. The probe shows only that the line may have run.
+     *
+     * <p>For a goto label, the code next to the label stands in. For a jump or a statement without a call, the
+     * condition that guards it stands in. For any other line the result is {@link Probe#OPTIMISED}.
      */
     Probe folded(SourceFile file, int line) {
         List<Unit> units = file.units();
@@ -176,7 +181,8 @@ final class Probes {
     private Probe conditionBefore(SourceFile file, int index, int line) {
         List<Unit> units = file.units();
         Unit own = units.get(index);
-        // Set once the walk has left an "else" branch. The earlier branches of its "if" are then skipped.
+        // If the unit is in an "else" branch, the walk first meets that "else". From there on, the walk skips the
+        // bodies of the earlier branches, until it reaches the "if".
         boolean hasLeftElseBranch = false;
         for (int i = index - 1; i >= 0; i--) {
             Unit unit = units.get(i);
@@ -212,10 +218,13 @@ final class Probes {
                 .containsAll(probe.instructions());
     }
 
-    /** Returns the probe for code that was deleted just before a line: the remaining code next to that place. */
+    /**
+     * Returns the probe for the place just before a line, which is the code next to that place. The main use is for
+     * code that the patch has deleted there.
+     */
     Probe around(SourceFile file, int line) {
-        if (conditionals(file).excludes(line)) {
-            return conditionals(file).absence(line);
+        if (isLeftOut(file, line)) {
+            return whyLeftOut(file, line);
         }
         for (int i : unitsFrom(file, line).toArray()) {
             Unit unit = file.units().get(i);
@@ -236,16 +245,17 @@ final class Probes {
     }
 
     /**
-     * Handles a deletion that leaves a branch empty, so that the compiler removes the branch with its condition.
+     * Returns the unit at which the search for the neighbour of a deletion starts. If the deletion leaves a branch
+     * empty, the compiler removes the branch and its condition, so the search must start outside that branch.
      *
      * @return the index of that condition if the unit at {@code index} is in an empty branch; otherwise {@code index}
      */
     private static int headOfEmptiedBranch(List<Unit> units, int index) {
         int depth = units.get(index).depth();
-        Predicate<Unit> empty = unit -> unit.doesNothing() || unit.is(Kind.OPEN, Kind.CLOSE);
-        // Walk back over the empty units of this block, to what should be the branch's condition.
+        Predicate<Unit> isFiller = unit -> unit.doesNothing() || unit.is(Kind.OPEN, Kind.CLOSE);
+        // Walk back over braces and empty statements. If the block has nothing else, this ends at its condition.
         int head = index;
-        while (head > 0 && units.get(head).depth() == depth && empty.test(units.get(head))) {
+        while (head > 0 && units.get(head).depth() == depth && isFiller.test(units.get(head))) {
             head--;
         }
         boolean isEmptyUpToIndex = head < index && units.get(head).is(Kind.CONTROL);
@@ -254,17 +264,19 @@ final class Probes {
         }
         boolean restOfBlockIsEmpty = units.subList(index, units.size()).stream()
                 .takeWhile(unit -> unit.depth() >= depth)
-                .allMatch(empty);
+                .allMatch(isFiller);
         return restOfBlockIsEmpty ? head : index;
     }
 
     /**
-     * Returns the nearest compiled statement of the same block, looking first forwards and then backwards. The search
-     * stops at a label and at the block's bounds, since code beyond them can run without this place.
+     * Returns the instructions of the nearest compiled statement of the same block, looking first forwards and then
+     * backwards. The search stops at a label and at the bounds of the block, since code beyond them can run although
+     * {@code line} does not.
      *
      * @param index the unit at which the search starts
      * @param line the line for which the neighbour will stand in
-     * @param deletion whether that line was deleted; the backward search then goes on past a jump
+     * @param deletion whether the neighbour stands in for deleted code. Otherwise the backward search stops at a jump
+     *     such as {@code return}, because the jump does not lead to the line
      */
     private Probe neighbour(SourceFile file, int index, int line, boolean deletion) {
         Probe following = nextNeighbour(file, index, line);
@@ -277,7 +289,7 @@ final class Probes {
         int depth = units.get(index).depth();
         for (Unit unit : units.subList(index, units.size())) {
             boolean closesBlock = unit.is(Kind.CLOSE) && unit.depth() == depth;
-            if (endsStraightLine(unit, depth) || closesBlock) {
+            if (stopsSearch(unit, depth) || closesBlock) {
                 break;
             }
             Probe probe = standInCode(file, unit, line);
@@ -294,10 +306,10 @@ final class Probes {
         int depth = units.get(index).depth();
         for (int i = index - 1; i >= 0; i--) {
             Unit unit = units.get(i);
-            if (unit.is(Kind.SIGNATURE) && conditionals(file).builtWith(line, unit.first())) {
+            if (unit.is(Kind.SIGNATURE) && provesCompiled(file, unit, line)) {
                 return probeOfFunction(file, file.function(i));
             }
-            if (endsStraightLine(unit, depth) || (!deletion && unit.jumps())) {
+            if (stopsSearch(unit, depth) || (!deletion && unit.jumps())) {
                 break;
             }
             Probe probe = standInCode(file, unit, line);
@@ -308,8 +320,11 @@ final class Probes {
         return Probe.OPTIMISED;
     }
 
-    /** Whether a unit is a jump target, or lies outside the block at this depth. */
-    private static boolean endsStraightLine(Unit unit, int depth) {
+    /**
+     * Whether the search for a neighbour must stop at a unit: a label, a function's signature, or a unit outside the
+     * block at this depth.
+     */
+    private static boolean stopsSearch(Unit unit, int depth) {
         boolean isInOuterBlock = unit.depth() > 0 && unit.depth() < depth;
         return unit.is(Kind.LABEL, Kind.SIGNATURE) || isInOuterBlock;
     }
@@ -321,7 +336,7 @@ final class Probes {
      */
     private Probe standInCode(SourceFile file, Unit unit, int line) {
         boolean isCode = unit.is(Kind.STATEMENT, Kind.CONTROL) && !unit.doesNothing();
-        if (isCode && conditionals(file).builtWith(line, unit.first())) {
+        if (isCode && provesCompiled(file, unit, line)) {
             return ownCode(file.path(), unit.first(), unit.last());
         }
         return Probe.NO_CODE;
@@ -334,17 +349,19 @@ final class Probes {
     Probe uses(SourceFile file, Unit definition) {
         String name = definition.name();
         String key = file.path() + ":" + name;
-        if (name.isEmpty() || usesByDefinition.containsKey(key) || nesting == MAX_NESTING) {
+        // Return the cached probe if there is one. Give up on a nameless definition, and on too long a chain.
+        if (name.isEmpty() || usesByDefinition.containsKey(key) || usesInProgress == MAX_NESTING) {
             return usesByDefinition.getOrDefault(key, Probe.NO_CODE);
         }
         // This placeholder ends the recursion if definitions refer to each other.
         usesByDefinition.put(key, Probe.NO_CODE);
-        nesting++;
+        usesInProgress++;
         List<Probe> found = findUses(file, definition);
-        nesting--;
+        usesInProgress--;
         if (isMacroWithParameters(definition) && !name.equals("pr_fmt")) {
-            // An unused constant is ignored, but an unused macro with parameters counts as untested code. pr_fmt is an
-            // exception, because files define it for the printk macros and never name it again.
+            // If no use has instructions, the union below yields this probe in place of NO_CODE. So an unused macro
+            // with parameters is reported, while an unused constant is ignored. pr_fmt is an exception, because files
+            // define it for the printk macros and never name it again.
             found.add(Probe.OPTIMISED);
         }
         Probe probe = Probe.any(found.stream());
@@ -359,9 +376,10 @@ final class Probes {
         boolean globalVariable = !words.contains("static") && words.contains("=") && words.contains(";");
         boolean visibleElsewhere = home.path().endsWith(".h") || globalVariable;
         // The deeper the chain of definitions, the fewer files are searched, which bounds the total work.
-        List<SourceFile> users = visibleElsewhere ? tree.mentioning(name, MAX_FILES / nesting) : List.of(home);
+        List<SourceFile> users = visibleElsewhere ? tree.mentioning(name, MAX_FILES / usesInProgress) : List.of(home);
         List<Probe> found = new ArrayList<>();
         for (SourceFile user : users) {
+            // In a file with its own definition of the name, the name means something else.
             boolean hasOwnDefinition = user != home
                     && user.units().stream().anyMatch(unit -> unit.name().equals(name));
             if (hasOwnDefinition) {
@@ -396,6 +414,7 @@ final class Probes {
 
     /** Returns all instructions of the files whose paths match, or {@link Probe#FILE} if none was compiled. */
     Probe files(Predicate<String> paths) {
+        // The inputs are the source files and headers that the build has read.
         if (tree.inputs().stream().noneMatch(paths)) {
             return Probe.FILE;
         }
@@ -404,7 +423,22 @@ final class Probes {
 
     /** Whether the compiler may have seen a line. */
     boolean isCompiled(SourceFile file, int line) {
-        return tree.inputs().contains(file.path()) && !conditionals(file).excludes(line);
+        return tree.inputs().contains(file.path()) && !isLeftOut(file, line);
+    }
+
+    /** Whether a line is in an {@code #if} arm that the preprocessor has left out. */
+    private boolean isLeftOut(SourceFile file, int line) {
+        return conditionals(file).excludes(line);
+    }
+
+    /** Returns an empty probe that carries the reason why the preprocessor has left out a line. */
+    private Probe whyLeftOut(SourceFile file, int line) {
+        return conditionals(file).absence(line);
+    }
+
+    /** Whether a line is certainly compiled if the witness is compiled: no {@code #if} can drop the line alone. */
+    private boolean provesCompiled(SourceFile file, Unit witness, int line) {
+        return conditionals(file).builtWith(line, witness.first());
     }
 
     /** Returns the indexes of the units on a line and on all later lines. */

@@ -35,10 +35,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link Make} compiles what is out of date, and the kernel is stored in the cache.
  * </ol>
  *
+ * <p>A {@link Job} describes the build of one version. Its <em>strict</em> files are the C files that the version
+ * changes. They are compiled exactly as kbuild asks, while other files use a precompiled header to save time.
+ *
  * <p>A series is untrusted, and a build runs its Makefiles, scripts and host programs. So a series works on a copy of
  * the base's objects. Another series may reuse that copy only if its build would run the same code on the host. The
- * <em>lineage</em> is a digest of that code ({@link Jobs#lineage}). A set of objects records in {@code State.BUILT} the
- * key of its last complete build, or nothing if that build did not finish.
+ * <em>lineage</em> is a digest of that code ({@link Jobs#lineage}).
  */
 final class SeriesBuilds {
     /** The start of the top Makefile. The groups are the major and minor version. */
@@ -58,6 +60,7 @@ final class SeriesBuilds {
     private final BuildProgress progress;
     private final Series series;
     private final Workspace workspace;
+    /** Creates the job for each version, and tells which files a version changes. */
     private final Jobs jobs;
     /** The job that builds the base. */
     private final Job base;
@@ -69,7 +72,7 @@ final class SeriesBuilds {
 
     /** The files that this run had to update in the base, because the workspace last held another tree. */
     private final Set<String> editedInBase = new TreeSet<>();
-    /** The cached result of {@link #hostTools()}. */
+    /** The cached result of {@link #checkHostTools()}; null before the first call. */
     private @Nullable Toolchain hostTools;
     /** The error with which the base failed to compile, if it did. The series may still fix it. */
     private @Nullable CompileError brokenBase;
@@ -78,9 +81,10 @@ final class SeriesBuilds {
      * A version whose sources and config are in the workspace, ready for make.
      *
      * @param make runs make on that version
-     * @param notes what the summary has to say about the config
+     * @param notes remarks about the config, to be shown to the user
      * @param edited the files that have changed since the active objects were last used
-     * @param sameRules whether .config is unchanged since then, and no file was deleted
+     * @param sameRules whether .config is unchanged since that last use and no file was deleted, so that the kernel
+     *     consists of the same objects
      */
     record Configured(Make make, List<String> notes, Set<String> edited, boolean sameRules) {}
 
@@ -100,15 +104,19 @@ final class SeriesBuilds {
         progress.phase("reading the tree");
         // The linker is asked for its version in an empty directory.
         Path empty = Files.createDirectories(cache.root().resolve("empty"));
+        // The "recipe" is the text of the make variables and scripts by which pagetwin affects the objects.
         toolsDigest = Digest.of(
                 Make.recipe(),
                 tools.compiler() + tools.flags() + tools.kbuildVariables(),
                 tools.version(),
                 tools.run(empty, "ld", "--version").orThrow("the toolchain does not run: "));
+        // List the user's tree as it is on disk. The INDEXES entry remembers the digests of its files between runs.
         Snapshot disk = new Snapshot(tree, cache.use(BuildCache.Kind.INDEXES, Digest.of(tree.toString())), progress);
-        // The user's options are part of the key: two requests can give the same config, but different notes or errors.
+        // A kernel's cache key also covers the scripts that extract its struct layouts, and the user's config options.
+        // Two lists of options can give the same .config, but different notes or errors.
         String otherKeyInputs = toolsDigest + Make.layoutRecipe() + config.user();
         jobs = new Jobs(tree, disk, release, series, config, otherKeyInputs);
+        // The base runs no code of the series, so it has no lineage.
         base = jobs.of(series.base(), /* lineage= */ "");
         lineage = jobs.lineage(base);
     }
@@ -136,6 +144,7 @@ final class SeriesBuilds {
         return release;
     }
 
+    /** Returns the checks that only compile files of this series, and produce no kernel. */
     CompileTests tests() {
         return new CompileTests(this, jobs, cache);
     }
@@ -150,8 +159,8 @@ final class SeriesBuilds {
         return cache.use(BuildCache.Kind.KERNELS, jobs.release() + "-" + job.key());
     }
 
-    /** Returns the base's input for Kconfig. */
-    private String baseRequest() {
+    /** Returns the text of the config options that the base requests from Kconfig. */
+    private String baseConfigText() {
         return base.config().text(base.added());
     }
 
@@ -159,24 +168,32 @@ final class SeriesBuilds {
      * Returns the workspace's object set for these tools and the base's config. It may hold the build of an older base.
      */
     private ObjectSet baseObjects() {
-        return workspace.base(toolsDigest, baseRequest());
+        return workspace.base(toolsDigest, baseConfigText());
     }
 
     /** Whether the workspace has a complete build of exactly this base. */
     private boolean hasBaseObjects() throws IOException {
-        return baseObjects().get(State.BUILT).equals(base.key());
+        return lastBuiltKey(baseObjects()).equals(base.key());
+    }
+
+    /** Returns the cache key of the kernel that a set of objects has last built; empty if that build did not finish. */
+    private static String lastBuiltKey(ObjectSet objects) throws IOException {
+        return objects.get(State.BUILT);
     }
 
     /**
      * Does some work under the workspace's lock, unless its result is cached. The cache is checked again while waiting
      * for the lock, since the other build that holds the lock may produce the same result.
+     *
+     * @param cached tells whether the result is in the cache
+     * @param work the work; its one method, {@code fill}, is called with the locked directory
      */
     private void runLockedUnlessCached(BooleanSupplier cached, Directories.Work work) throws IOException {
-        Directories.Work ifStillNeeded = locked -> {
+        Directories.Work ifStillNeeded = lockedDirectory -> {
             if (!cached.getAsBoolean()) {
                 // Wait for any processes that a killed earlier build has left running.
                 workspace.writerLock().awaitOrphans(progress);
-                work.fill(locked);
+                work.fill(lockedDirectory);
             }
         };
         while (!cached.getAsBoolean()) {
@@ -190,11 +207,11 @@ final class SeriesBuilds {
 
     /** Does some work on a throwaway copy of the base's objects, unless {@code cached} says that its result exists. */
     void inScratch(BooleanSupplier cached, Directories.Work work) throws IOException {
-        runLockedUnlessCached(cached, locked -> {
+        runLockedUnlessCached(cached, lockedDirectory -> {
             // Check the host's tools first, so that a missing tool is not reported as a problem of a patch.
-            hostTools();
+            checkHostTools();
             workspace.useScratch(baseObjects());
-            work.fill(locked);
+            work.fill(lockedDirectory);
         });
     }
 
@@ -206,13 +223,15 @@ final class SeriesBuilds {
      */
     void compileChanged() throws IOException {
         Set<String> sources = jobs.changed(series.patched());
+        // Keep only the C and assembly files.
         sources.removeIf(path -> !Jobs.isSource(path));
         if (series.patched().equals(series.base()) || hasBaseObjects()) {
             return;
         }
         Path kernel = kernelDirectory(job(series.patched()));
-        runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), locked -> {
-            // If the base cannot even generate its headers, its own build will report that.
+        runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), lockedDirectory -> {
+            // The early pass is not worth its time if the base will build quickly. The pass is impossible if the base
+            // cannot even generate its headers, and the real build of the base will report that error.
             if (isSmallRebase() || !canGenerateBaseHeaders()) {
                 return;
             }
@@ -227,16 +246,13 @@ final class SeriesBuilds {
         });
     }
 
-    /**
-     * Whether only a few C or assembly files differ between this base and the base that was built last. It then builds
-     * quickly, and an extra pass for early errors would not save time.
-     */
+    /** Whether this base differs in only a few C or assembly files from the base that the workspace has built last. */
     private boolean isSmallRebase() throws IOException {
-        if (baseObjects().get(State.BUILT).isEmpty()) {
+        if (lastBuiltKey(baseObjects()).isEmpty()) {
             return false;
         }
-        Set<String> rebased = SourceCopy.differences(baseObjects(), base.sources());
-        return rebased.size() <= FEW_FILES && rebased.stream().allMatch(Jobs::isSource);
+        Set<String> differingFiles = SourceCopy.differences(baseObjects(), base.sources());
+        return differingFiles.size() <= FEW_FILES && differingFiles.stream().allMatch(Jobs::isSource);
     }
 
     private boolean canGenerateBaseHeaders() throws IOException {
@@ -271,7 +287,7 @@ final class SeriesBuilds {
         Job job = job(version);
         Path kernel = kernelDirectory(job);
         AtomicInteger compiledFiles = new AtomicInteger();
-        runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), locked -> {
+        runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), lockedDirectory -> {
             updateBaseAndUseObjects(version);
             compiledFiles.set(compile(job));
         });
@@ -288,15 +304,16 @@ final class SeriesBuilds {
         List<String> files = findCFiles(kernel, paths);
         DebugInfo info =
                 new DebugInfo(kernel, cache.use(BuildCache.Kind.RESULTS, Digest.of(job.key(), "debug " + files)));
-        runLockedUnlessCached(() -> Files.exists(info.directory()), locked -> {
+        runLockedUnlessCached(() -> Files.exists(info.directory()), lockedDirectory -> {
             updateBaseAndUseObjects(series.patched());
-            boolean objectsAreUpToDate = workspace.active().get(State.BUILT).equals(job.key());
+            boolean objectsAreUpToDate = lastBuiltKey(workspace.active()).equals(job.key());
             if (!objectsAreUpToDate) {
                 compile(job);
             }
             workspace.useScratch(workspace.active());
             Make make = configure(job, job.strict()).make();
             make.addDebugInfo(files.stream().filter(this::hasObject).toList());
+            // Store the relinked vmlinux and the sources in the cache.
             info.keep(workspace.objects(), job.sources());
         });
         return info;
@@ -308,6 +325,7 @@ final class SeriesBuilds {
      * @throws BadInput if a path has none
      */
     private static List<String> findCFiles(Build kernel, List<Path> paths) throws IOException {
+        // The inputs of a kernel are the source files and headers that its build has read.
         List<String> files = kernel.inputs().stream()
                 .filter(file -> file.endsWith(".c") && paths.stream().anyMatch(Path.of(file)::startsWith))
                 .sorted()
@@ -321,7 +339,10 @@ final class SeriesBuilds {
         return files;
     }
 
-    /** Activates the objects for a version. A series copies the base's objects, so these are updated first. */
+    /**
+     * Activates the objects for a version. A patched version starts from a copy of the base's objects, so the base is
+     * built first, unless it is built already or is known not to compile.
+     */
     private void updateBaseAndUseObjects(Overlay version) throws IOException {
         if (!version.equals(series.base()) && brokenBase == null && !hasBaseObjects()) {
             rebuildBase();
@@ -341,20 +362,24 @@ final class SeriesBuilds {
     }
 
     /**
-     * Activates the set of objects from which a version is built. If the version changes headers, it starts from a copy
-     * in which the objects that the change does not affect count as up to date; see {@link HeaderObjects}.
+     * Activates the set of objects from which a version is built. A patched version gets a copy of the base's objects.
+     *
+     * <p>If the version changes a header, make would compile every file that includes the header. To save that time,
+     * {@link HeaderObjects} prepares a set in which the objects that the change cannot affect are marked as up to date.
      */
     private void useObjects(Overlay version) throws IOException {
         progress.phase("copying objects");
         if (version.equals(series.base())) {
-            workspace.useBase(toolsDigest, baseRequest());
+            workspace.useBase(toolsDigest, baseConfigText());
             return;
         }
         Optional<ObjectSet> adaptedToHeaders = hasBaseObjects()
                 ? new HeaderObjects(this, jobs, workspace).prepare(baseObjects(), version)
                 : Optional.empty();
         if (adaptedToHeaders.isPresent()) {
-            // Which objects are reused depends on this version's headers, so the set's key includes them.
+            // Which objects are reused depends on this version's headers, so the set's key must cover them. executed()
+            // returns the digests of the changed files that a host program may use, and every header counts as such a
+            // file.
             String key = Digest.of(lineage, jobs.executed(version).toString());
             workspace.useSeries(adaptedToHeaders.get(), key, jobs.changed(version));
         } else {
@@ -362,8 +387,11 @@ final class SeriesBuilds {
         }
     }
 
-    /** Returns the toolchain with a sandbox in which the host's tools also work. */
-    private Toolchain hostTools() {
+    /**
+     * Checks once that the host has the tools that kbuild needs, and returns the toolchain with these tools added to
+     * its sandbox.
+     */
+    private Toolchain checkHostTools() {
         Toolchain checked = hostTools;
         if (checked == null) {
             checked = tools.withSandbox(HostTools.addTo(tools.sandbox(), workspace.directory()));
@@ -378,15 +406,17 @@ final class SeriesBuilds {
      * @param strict the C files that are compiled exactly as kbuild asks, without the precompiled header
      */
     Configured configure(Job job, Set<String> strict) throws IOException {
-        Make make = new Make(workspace, hostTools(), strict, progress);
+        Make make = new Make(workspace, checkHostTools(), strict, progress);
         StateFiles.write(workspace.directory().resolve("description"), "workspace, last used for " + job.name());
         progress.phase("copying sources");
+        // Copy the sources into the workspace. The result is the files that differ from those of the last build.
         Set<String> edited = new SourceCopy(workspace, progress).sync(job.sources(), strict);
         if (job == base) {
             // Another base may have far more or fewer files, so the cache must measure the workspace again.
             cache.resized(workspace.directory());
             editedInBase.addAll(edited);
         }
+        // Write .config. job.added() holds the Kconfig options that the version adds, which are enabled if possible.
         Path config = workspace.config();
         String configBefore = StateFiles.read(config);
         List<String> notes =
@@ -403,7 +433,7 @@ final class SeriesBuilds {
     /** Builds a kernel from the active objects and caches it. Returns the number of files compiled. */
     private int compile(Job job) throws IOException {
         try {
-            boolean lastBuildCompleted = !workspace.active().get(State.BUILT).isEmpty();
+            boolean lastBuildCompleted = !lastBuiltKey(workspace.active()).isEmpty();
             Configured version = configure(job, job.strict());
             Set<String> edited = version.edited();
             boolean relink = lastBuildCompleted && version.sameRules() && canRelink(edited);
@@ -440,26 +470,29 @@ final class SeriesBuilds {
         if (edited.size() > FEW_FILES) {
             return false;
         }
-        // Set aside the files that are simply compiled into the kernel. The kernel must not use the others at all.
-        Set<String> others = new TreeSet<>(edited);
-        others.removeIf(path -> Jobs.isOnlyCompiled(path) && hasObject(path));
-        if (others.isEmpty()) {
+        // Remove the files of the first kind. Each remaining file must be of the second kind.
+        Set<String> remaining = new TreeSet<>(edited);
+        remaining.removeIf(path -> Jobs.isOnlyCompiled(path) && hasObject(path));
+        if (remaining.isEmpty()) {
             return true;
         }
         BuildRecords records = new BuildRecords(workspace);
-        if (!others.stream().allMatch(path -> KERNEL_C_FILE.matcher(path).matches() && !hasObject(path))) {
+        if (!remaining.stream().allMatch(path -> KERNEL_C_FILE.matcher(path).matches() && !hasObject(path))) {
             return false;
         }
-        // A C file without an object of its own may still be included by another file.
-        return Collections.disjoint(others, records.inputs(records.targets(tools)));
+        // A C file without an object of its own may still be included by another file. So look for it among the files
+        // that the compiler has read for the last kernel.
+        return Collections.disjoint(remaining, records.inputs(records.targets(tools)));
     }
 
     /**
-     * Builds the Image with a whole make, and returns the number of files compiled. Normally a first pass looks for
-     * early errors. It is skipped if {@link HeaderObjects} has found that only a few objects need compiling.
+     * Builds the Image with a whole make, and returns the number of files compiled. Normally a first pass compiles the
+     * {@link #likelyBrokenFiles}, so that an error shows early. That pass is skipped if {@link HeaderObjects} has found
+     * that only a few objects need compiling.
      */
     private int buildImage(Job job, Make make) throws IOException {
-        // The state file has a line "STEM.o: REASON" for each object that uses a changed header.
+        // HeaderObjects writes a line "STEM.o: REASON" for each object that a changed header affects. Take the stems.
+        // There are no lines if HeaderObjects did not prepare the active set.
         List<String> objectsToCompile = workspace
                 .active()
                 .get(State.REASONS)
@@ -478,7 +511,11 @@ final class SeriesBuilds {
         return Jobs.isSource(path) && Files.exists(workspace.objects().resolve(object));
     }
 
-    /** Returns the files that are most likely to have an error, which make compiles first. */
+    /**
+     * Returns the files that are most likely to have an error: the C files that the version changes, and the files in
+     * which the base has failed to compile. For the base itself, these are some of the files that differ from the
+     * workspace's previous tree.
+     */
     private Set<String> likelyBrokenFiles(Job job) {
         Set<String> suspects = new TreeSet<>(job.strict());
         CompileError broken = brokenBase;

@@ -31,12 +31,16 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The sources of one version of the kernel: the user's tree without its build products, plus an {@link Overlay} of the
- * files that a series changes. Its digest is the main part of a kernel's cache key. The tree is only read.
+ * The sources of one version of the kernel. They are the user's tree without its build products, plus an {@link
+ * Overlay}, which holds the files that a patch series changes, adds or deletes. The digest of a snapshot is the main
+ * part of a kernel's cache key. The user's tree is never written.
  *
  * <p>Hashing a whole tree takes long. So the tree is listed once, with a <em>stamp</em> for each file: its inode, size
- * and ctime, which every edit changes. The <em>index</em> directory remembers the digest that belongs to each stamp,
- * and only files with a new stamp are hashed. All versions of a series share one listing; see {@link #with}.
+ * and ctime, which every edit changes. The <em>index</em>, a directory in the cache, remembers the digest that belongs
+ * to each stamp. Only files with a new stamp are hashed.
+ *
+ * <p>The constructor makes the snapshot of the tree as it is on disk. {@link #with} derives the snapshot of each
+ * version from it, so all versions share one listing.
  */
 public final class Snapshot {
     /** The suffixes of files that a build or a patch tool has made. */
@@ -55,8 +59,9 @@ public final class Snapshot {
             "dtbs-list");
 
     /**
-     * The files that no arm64 Image is made from, a third of the tree: documentation, selftests, perf, and the code of
-     * other architectures. Kconfig files and tables in those places are still read.
+     * The files that an arm64 kernel never needs, a third of the tree: documentation, selftests, perf, and the device
+     * trees and code of other architectures. The pattern spares {@code Documentation/Kconfig}, the code of 32-bit arm,
+     * and the Kconfig files and tables of other architectures, since the build may read them.
      */
     private static final Pattern UNUSED =
             Pattern.compile("Documentation/(?!Kconfig).*|tools/(testing/selftests|perf)/.*"
@@ -84,7 +89,10 @@ public final class Snapshot {
     private final String listing;
 
     private final String listingDigest;
-    /** The snapshot of the tree without an overlay, or null if this snapshot itself has no overlay. */
+    /**
+     * The snapshot of the tree on disk from which {@link #with} has derived this snapshot. Null if this snapshot is
+     * itself the snapshot of the tree on disk.
+     */
     private final @Nullable Snapshot disk;
     /** The cached result of {@link #files()}. */
     private @Nullable SortedMap<String, String> files;
@@ -121,14 +129,19 @@ public final class Snapshot {
         return UNUSED.matcher(path).matches();
     }
 
-    /** Returns another version, on top of the same listing of the tree. */
+    /** Returns the snapshot of the tree on disk plus another overlay. The overlay of this snapshot plays no part. */
     Snapshot with(Overlay other) {
-        return new Snapshot(disk == null ? this : disk, other);
+        Snapshot treeOnDisk = disk == null ? this : disk;
+        return new Snapshot(treeOnDisk, other);
     }
 
-    /** Runs find, and returns a stamp and a path for each file, each followed by a NUL. */
+    /**
+     * Lists the files of a tree with find. The result has {@code STAMP\0PATH\0} for each file. The directory {@code
+     * scratch} is for temporary files.
+     */
     private static String list(Path tree, Path scratch) throws IOException {
         List<String> command = new ArrayList<>(List.of("find", "-H"));
+        // Search only those entries of the top directory that belong to the kernel, and not patches or reports.
         try (Stream<Path> top = Files.list(tree)) {
             top.filter(TreeFiles::isSource).map(Directories::name).sorted().forEach(command::add);
         }
@@ -136,8 +149,9 @@ public final class Snapshot {
         String skipGenerated = "-type d ( -name .* -o -path include/config -o -path *include/generated ) -prune -o";
         // For each file or link, print INODE:SIZE:CTIME.
         String printStamp = "( -type f -o -type l ) -printf %i:%s:%C@";
-        // A very recent file could change again within one tick of its ctime. So its stamp gets a random suffix, and no
-        // later run trusts its digest.
+        // A very recent file could change again within one tick of its ctime, and so keep its stamp. The expression
+        // means "the file is old, or else print a random suffix". No later run gets the same suffix, so no later run
+        // trusts the digest of this stamp.
         long recent = Instant.now().getEpochSecond() - RECENT_SECONDS;
         String markRecent = "( ! -newerct @" + recent + " -o -printf :" + UUID.randomUUID() + " )";
         String printPath = "-printf \\0%p\\0";
@@ -151,23 +165,24 @@ public final class Snapshot {
     }
 
     /**
-     * Returns whether a file is a <em>product</em> and no source: it was made by a build, an editor or a run of
-     * pagetwin.
+     * Returns whether a file is a <em>product</em>: a file that a build, an editor or a run of pagetwin has made.
      *
      * @param exists tells which other paths the tree has
      */
     public static boolean isProduct(String path, Predicate<String> exists) {
         int nameStart = path.lastIndexOf('/') + 1;
         String name = path.substring(nameStart);
+        String suffix = name.substring(name.lastIndexOf('.') + 1);
         return name.startsWith(".")
                 || name.endsWith("~")
                 || name.endsWith(".mod.c")
                 || name.endsWith(".tab.h")
                 || name.endsWith(".tab.c")
                 || name.contains(".asn1.")
+                // A report, counterexample or reproducer that pagetwin has written.
                 || TreeFiles.isOutput(path, exists)
                 || PRODUCT_NAMES.contains(name)
-                || PRODUCT_SUFFIXES.contains(name.substring(name.lastIndexOf('.') + 1))
+                || PRODUCT_SUFFIXES.contains(suffix)
                 // kbuild leaves a file .NAME.cmd beside most files that it generates.
                 || exists.test(path.substring(0, nameStart) + "." + name + ".cmd");
     }
@@ -175,16 +190,17 @@ public final class Snapshot {
     /** Returns a digest of all sources, which does not depend on where the tree is. */
     String digest() throws IOException {
         // The result is cached for each listing and overlay, so an unchanged tree needs no digests of single files.
-        Path memo = index.resolve(Digest.of(listingDigest, overlay.toString()));
-        String digest = StateFiles.read(memo);
+        Path cacheFile = index.resolve(Digest.of(listingDigest, overlay.toString()));
+        // A missing file reads as the empty string.
+        String digest = StateFiles.read(cacheFile);
         if (digest.isEmpty()) {
             digest = Digest.of(files().toString());
-            StateFiles.write(memo, digest);
+            StateFiles.write(cacheFile, digest);
         }
         return digest;
     }
 
-    /** Returns the digest of each source file, by path. A digest starts with a letter for the kind of file. */
+    /** Returns the digest of each source file, by path; see {@link #digestOfFile}. */
     SortedMap<String, String> files() throws IOException {
         if (files != null) {
             return files;
@@ -194,7 +210,7 @@ public final class Snapshot {
             if (entry.kind() == Overlay.Kind.DELETED || isUnused(path)) {
                 digests.remove(path);
             } else {
-                digests.put(path, digest(entry));
+                digests.put(path, digestOfFile(entry));
             }
         });
         files = digests;
@@ -212,6 +228,7 @@ public final class Snapshot {
             }
         });
         Map<String, String> newDigestByPath = hashFiles(pathsToHash);
+        // Build the new index, and the result. The capacity is large enough to avoid rehashing.
         Map<String, String> digestByStamp = new HashMap<>(2 * stampByPath.size());
         SortedMap<String, String> digestByPath = new TreeMap<>();
         for (Map.Entry<String, String> file : stampByPath.entrySet()) {
@@ -221,7 +238,7 @@ public final class Snapshot {
             String digest = newDigestByPath.containsKey(path) ? newDigestByPath.get(path) : oldDigestByStamp.get(stamp);
             if (digest == null) {
                 // A symbolic link, or a file that sha256sum could not read.
-                digest = digest(read(tree, Overlay.NONE, path));
+                digest = digestOfFile(read(tree, Overlay.NONE, path));
             }
             digestByStamp.put(stamp, digest);
             digestByPath.put(path, digest);
@@ -232,7 +249,7 @@ public final class Snapshot {
         return digestByPath;
     }
 
-    /** Returns the stamp of each file in the listing, without unused files and build products. */
+    /** Returns the stamp of each listed file, by path. {@link #UNUSED} files and build products are left out. */
     private Map<String, String> sourceStamps() {
         if (disk != null) {
             return disk.sourceStamps();
@@ -275,6 +292,7 @@ public final class Snapshot {
                 if (fields.length == 2) {
                     String sha256 = fields[0];
                     String path = fields[1];
+                    // Give the digest the same form as digestOfFile() does.
                     char kindLetter = kind(tree.resolve(path)).name().charAt(0);
                     digests.put(path, kindLetter + Digest.ofSha256(sha256));
                 }
@@ -294,8 +312,8 @@ public final class Snapshot {
      */
     Overlay.Entry read(String path) throws IOException {
         Overlay.Entry entry = read(tree, overlay, path);
-        // The stamp is checked first, since hashing every file again would cost more than copying it.
-        if (!hasListedStamp(path) && !digest(entry).equals(files().get(path))) {
+        // A file with an unchanged stamp is not hashed again, since hashing every file would take too long.
+        if (!hasListedStamp(path) && !digestOfFile(entry).equals(files().get(path))) {
             throw new BadInput(tree.resolve(path) + ": changed while the tree was being read; run the command again");
         }
         return entry;
@@ -341,18 +359,22 @@ public final class Snapshot {
             if (!target.startsWith(tree) && Files.exists(file)) {
                 throw new BadInput(file + ": links to " + target + ", which is outside the tree");
             }
-            return new Overlay.Entry(
-                    Overlay.Kind.SYMLINK,
-                    target.equals(parent) ? "." : parent.relativize(target).toString());
+            // The text of a link is its target, relative to the link's directory.
+            String relativeTarget = target.equals(parent) ? "." : parent.relativize(target).toString();
+            return new Overlay.Entry(Overlay.Kind.SYMLINK, relativeTarget);
         }
         if (!Files.isRegularFile(file)) {
             return new Overlay.Entry(Overlay.Kind.DELETED, "");
         }
+        // ISO-8859-1 maps each byte to one character, so any contents are preserved.
         return new Overlay.Entry(kind(file), Files.readString(file, ISO_8859_1));
     }
 
-    /** Returns a file's digest: the first letter of its kind, and then a hash of its contents. */
-    private static String digest(Overlay.Entry entry) {
+    /**
+     * Returns a file's digest. It is a letter for the kind of file (F for a regular file, E for an executable, S for a
+     * symbolic link), followed by a hash of the contents.
+     */
+    private static String digestOfFile(Overlay.Entry entry) {
         return entry.kind().name().charAt(0) + Digest.of(entry.text().getBytes(ISO_8859_1));
     }
 }
