@@ -25,16 +25,18 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs programs on one kernel image in QEMU, and applies the oracles to each run. The search and triage reach a kernel
- * through this class. Not thread-safe.
+ * Runs programs on one kernel image in QEMU, and applies the oracles to each run. The search for failures, and the code
+ * that confirms and shrinks (minimises) failing programs, reach a kernel through this class. Not thread-safe.
  *
  * <p>An <i>oracle</i> is a check that can find a failure: a crash, a value that the specification does not allow, a
  * broken rule for page tables and TLBs (a <i>breach</i>), or a leak. A leak shows in the <i>leak counters</i>, such as
- * the number of objects in a slab cache: they <i>drift</i>, or keep moving, while a program is repeated.
+ * the number of objects in a slab cache: they <i>drift</i>, or keep moving, while a program is repeated. A
+ * <i>reading</i> is one look at all these counters. Methods with "growth" in their names measure drift.
  *
  * <p>A program is a <i>setup</i>, which chooses settings such as the swap device, and a list of calls. The <i>initial
- * state</i> is the guest right after its boot. The kernel <i>settles</i> when it finishes its deferred work. The main
- * methods are:
+ * state</i> is the guest right after its boot. The kernel <i>settles</i> when it finishes its deferred work. The
+ * <i>executor</i> is our program in the guest, which makes the calls, and a {@link Trace} is all that the guest has
+ * reported about one run. The main methods are:
  *
  * <ul>
  *   <li>{@link #run}: runs a program from the initial state, with every oracle but the leak check;
@@ -62,22 +64,22 @@ public final class Runner implements AutoCloseable {
     /** The cost of starting a program, in calls. */
     private static final int START_COST = 5;
 
-    /** The instructions of an average call. */
+    /** The number of instructions that an average call executes. */
     private static final int CALL_INSTRUCTIONS = 40_000;
 
     /** How much faster than other code QEMU runs hibernation's loops, which copy memory. */
     private static final int COPY_SPEEDUP = 3;
 
     /**
-     * The VMs that stay booted. With two VMs, shrinking can try another setup and then return to the first without a
-     * boot.
+     * The most VMs that stay booted. With two VMs, shrinking can try a setup that needs another VM, and then return to
+     * the first VM without a boot.
      */
     private static final int MAX_VMS = 2;
 
     /** The call number of a failure that belongs to no call. Calls are numbered from 1. */
     private static final int NO_CALL = 0;
 
-    /** The setup without any settings. */
+    /** The setup without any settings. A setup is stored as a {@link Call}, whose arguments are the settings. */
     private static final Call DEFAULT_SETUP = Call.of(CallType.SETUP);
 
     private final Vm.Image image;
@@ -94,7 +96,10 @@ public final class Runner implements AutoCloseable {
     /** The booted VMs by their {@link #bootSettings}, with the least recently used first. */
     private final Map<Call, Vm> vms = new LinkedHashMap<>();
 
-    /** For each setup, the leak counters after that setup with no calls. {@link LeakDetector} fills this cache. */
+    /**
+     * For each setup, the values of the leak counters after that setup with no calls. {@link LeakDetector} fills this
+     * cache, and compares the first reading of a program with these values.
+     */
     private final Map<Call, Usage> idleUsage = new HashMap<>();
 
     /**
@@ -104,8 +109,10 @@ public final class Runner implements AutoCloseable {
     private final Map<Trace, CallJudge.Prefix> judgedPrefixes = new WeakHashMap<>();
 
     /**
-     * The programs that had run when the current VM took its snapshot. If {@link #run(List, Program, boolean)} gets the
-     * same earlier programs again, it restores the snapshot instead of running them.
+     * The programs that had run when the current VM took its snapshot, or an empty list. If
+     * {@link #run(List, Program, boolean)} gets the same earlier programs again, it restores the snapshot instead of
+     * running them. Apart from the initial state a VM has only one snapshot, so {@link #reset} clears both this field
+     * and {@link #pausedOutcome}.
      */
     private List<Program> snapshotPrograms = List.of();
 
@@ -113,7 +120,7 @@ public final class Runner implements AutoCloseable {
     private @Nullable Outcome pausedOutcome;
 
     /** The setup of the latest program, which selects the current VM. */
-    private Call setup = DEFAULT_SETUP;
+    private Call currentSetup = DEFAULT_SETUP;
 
     /** The kernel's symbols; null until they are first needed. */
     private @Nullable Symbols symbols;
@@ -138,7 +145,10 @@ public final class Runner implements AutoCloseable {
             this.failure = failure;
         }
 
-        /** The errors before a crash at boot. The kernel panics if one of them ends the executor. */
+        /**
+         * The executor's errors before a crash at boot. They may explain the crash: the executor is the init process,
+         * so the kernel panics if an error makes the executor exit.
+         */
         public List<ExecutorError> bootErrors() {
             return bootErrors;
         }
@@ -175,14 +185,17 @@ public final class Runner implements AutoCloseable {
         return coverage;
     }
 
-    /** The rules that were broken so far, but are no failure: the report only asks for a review of them. */
+    /**
+     * The names of the rules for page tables and TLBs that were broken so far without known harm. They are not
+     * failures, but the report asks the user to review them.
+     */
     public Set<String> forReview() {
         return forReview;
     }
 
     /**
-     * The errors of the executor, our program in the guest, that belong to no {@link Outcome}. They have occurred in
-     * leak checks, or in boots with other settings than the default.
+     * The executor's errors that belong to no {@link Outcome}. They have occurred in leak checks, or in boots with
+     * other settings than the default.
      */
     public Set<ExecutorError> errorsBetweenPrograms() {
         return errorsBetweenPrograms;
@@ -199,8 +212,8 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * The part of a setup that is fixed at boot. Programs can follow each other in one VM only if this part of their
-     * setups is equal.
+     * Returns the settings of a setup that are fixed at boot, such as the number of CPUs and the size of RAM. Two
+     * programs can run one after the other in the same VM only if they agree in these settings.
      */
     public static Call bootSettings(Call setup) {
         return DEFAULT_SETUP
@@ -216,7 +229,7 @@ public final class Runner implements AutoCloseable {
      * @throws GuestException if QEMU fails
      */
     public Vm vm() {
-        Call settings = bootSettings(setup);
+        Call settings = bootSettings(currentSetup);
         // Removing the VM and putting it back makes it the most recently used.
         Vm vm = vms.remove(settings);
         if (vm == null) {
@@ -227,7 +240,7 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Returns the errors that the executor, our program in the guest, has while it boots and reads the leak counters.
+     * Returns the errors that the executor has while it boots and reads the leak counters.
      * Leaves the VM in the initial state.
      *
      * @throws Crash if the kernel crashes before any call
@@ -262,6 +275,7 @@ public final class Runner implements AutoCloseable {
             vm.close();
             throw new Crash(failure, vm.bootTrace().errors());
         }
+        // The errors of a boot with the default settings are reported by bootErrors() instead.
         if (!settings.equals(DEFAULT_SETUP)) {
             errorsBetweenPrograms.addAll(vm.bootTrace().errors());
         }
@@ -275,7 +289,7 @@ public final class Runner implements AutoCloseable {
      * @throws GuestException if QEMU fails
      */
     public void reset(Call nextSetup) {
-        setup = nextSetup;
+        currentSetup = nextSetup;
         snapshotPrograms = List.of();
         pausedOutcome = null;
         vm().reset();
@@ -289,10 +303,11 @@ public final class Runner implements AutoCloseable {
      * @throws GuestException if QEMU fails
      */
     public Outcome next(Program program, boolean profile) {
-        setup = program.setup();
+        currentSetup = program.setup();
         Trace trace = vm().run(program, profile);
-        // Only programs that hibernate ask for the large RAM, and their instructions are cheaper than usual.
-        int speedup = setup.is(Arg.RAM, "large") ? COPY_SPEEDUP : 1;
+        // Only programs that hibernate ask for the large RAM. QEMU runs their instructions faster than usual, so each
+        // instruction counts for less.
+        int speedup = currentSetup.is(Arg.RAM, "large") ? COPY_SPEEDUP : 1;
         cost += cost(trace) / speedup;
         return judge(program, trace);
     }
@@ -301,7 +316,8 @@ public final class Runner implements AutoCloseable {
      * Runs a program's calls from the initial state, and pauses it with its processes alive. {@link Outcome#paused}
      * tells whether it got that far. Pausing after the same program again only restores a snapshot.
      *
-     * @param earlier a program to run first, after which the kernel settles; or null
+     * @param earlier a program to run first, after which the kernel settles; or null. If the kernel crashes there, the
+     *     outcome of {@code earlier} is returned
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
@@ -314,10 +330,12 @@ public final class Runner implements AutoCloseable {
         reset(program.setup());
         if (earlier != null) {
             Outcome before = next(earlier, /* profile= */ false);
+            // If the kernel crashes in the earlier program, or while it settles, the main program cannot run.
             if (before.crashed() || crashOutsideCalls(vm().settle()) != null) {
                 return before;
             }
         }
+        // No program is paused yet, so resume() runs this program from its first call.
         Outcome outcome = resume(program, /* unchecked= */ false);
         if (outcome.paused()) {
             vm().save();
@@ -352,32 +370,34 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Applies the oracles to a trace. If it has both a wrong value and a crash, decides which one is reported first.
+     * Applies the oracles to a trace. If the trace has both a wrong value and a crash, decides which failure is
+     * reported first. Here and in {@link #isCloserToCause}, a breach is treated like a crash.
      */
     private Outcome judge(Program program, Trace trace) {
+        // Compare the result of each call with the specification. This does not look for crashes yet.
         Outcome outcome = Outcome.judge(program, trace, vm().pageSize(), judgedPrefixes);
         Failure wrongValue = outcome.failure();
         boolean stopped = trace.end() == Trace.End.STALLED || trace.end() == Trace.End.PANICKED;
-        boolean stoppedInCall = stopped
-                && wrongValue == null
-                && outcome.judged() < program.calls().size();
+        int judgedCalls = outcome.judged();
+        boolean stoppedInCall = stopped && wrongValue == null && judgedCalls < program.calls().size();
         // If the kernel has stopped in the middle of the program, blame the first call that has no result.
-        int crashingCall = stoppedInCall ? outcome.judged() + 1 : NO_CALL;
+        int crashingCall = stoppedInCall ? judgedCalls + 1 : NO_CALL;
         Failure crash = findCrashOrBreach(trace, crashingCall, outcome.monitoring());
         if (crash == null) {
             return outcome;
         }
         if (wrongValue != null && isCloserToCause(wrongValue, crash, trace)) {
-            // Report the wrong value first, with the report of the crash as its detail. The crash is the second
-            // failure.
-            return outcome.failing(wrongValue.followedBy(crash)).withFurtherFailures(List.of(crash));
+            // Report two failures: first the wrong value, and then the crash.
+            Failure wrongValueWithCrashReport = wrongValue.followedBy(crash);
+            return outcome.failing(wrongValueWithCrashReport).withFurtherFailures(List.of(crash));
         }
+        // The crash becomes the only failure. It replaces a wrong value, if there is one.
         return outcome.failing(crash);
     }
 
     /**
-     * Whether a wrong value says more about the bug than a crash in the same run. It normally does, since a wrong value
-     * names a call. There are two exceptions: that call never returned, or a TLB rule was broken in the same or an
+     * Whether a wrong value says more about the bug than a crash in the same run. The wrong value normally does, since
+     * it points to one call. There are two exceptions: that call never returned, or a breach occurred in the same or an
      * earlier call.
      */
     private static boolean isCloserToCause(Failure wrongValue, Failure crash, Trace trace) {
@@ -405,6 +425,7 @@ public final class Runner implements AutoCloseable {
      * @throws GuestException if QEMU fails
      */
     public Outcome run(List<Program> earlier, Program program, boolean profile) {
+        // If the snapshot already holds the state after the earlier programs, they need not run again.
         if (!earlier.isEmpty() && earlier.equals(snapshotPrograms)) {
             vm().restore();
         } else {
@@ -447,16 +468,21 @@ public final class Runner implements AutoCloseable {
         if (outcome.crashed()) {
             return outcome;
         }
+        // Repeat the programs for as long as any counter drifts, up to the given number of readings.
         Reading drift = leakDetector(programs).drift(readings, /* needsConfirmation= */ counter -> true);
         Failure crash = drift.crash();
         if (crash != null) {
+            // The kernel has crashed during the leak check, so no call of the first run is to blame.
             return outcome.withFurtherFailures(List.of(crash.withoutCallNumber()));
         }
-        return outcome.leaking(Leaks.of(drift.usage().counters(), vm()));
+        // Each counter that has drifted in every reading is a leak. There may be none.
+        Leaks leaks = Leaks.of(drift.usage().counters(), vm());
+        return outcome.leaking(leaks);
     }
 
     /**
-     * Whether a counter still drifts once programs have run {@code runs} times.
+     * Tells whether a counter still drifts after the programs have run {@code runs} times from the initial state. A
+     * cache has filled by then, whereas a leak goes on.
      *
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
@@ -503,8 +529,9 @@ public final class Runner implements AutoCloseable {
      * @throws GuestException if QEMU fails
      */
     public Reading growthOf(List<Program> programs) {
-        Reading crashed = leakDetector(programs).runFromStart();
-        return crashed == null ? growthNow(programs) : crashed;
+        // runFromStart() returns null if the kernel survives the programs.
+        Reading crashReading = leakDetector(programs).runFromStart();
+        return crashReading == null ? growthNow(programs) : crashReading;
     }
 
     /**
@@ -529,8 +556,9 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Does work that only a cache miss has made necessary, and so must not count towards a budget or the coverage.
-     * During the work, {@link #cost} and {@link #coverage} start from zero. Afterwards their old values are restored.
+     * Does work without adding it to {@link #cost()} or {@link #coverage()}. This is for work that fills a cache, since
+     * a run must have the same cost and coverage whether or not the cache was full. During the work, both start from
+     * zero. Afterwards their old values are restored.
      */
     <T> T withoutAccounting(Supplier<T> work) {
         long costBefore = cost;
@@ -546,7 +574,11 @@ public final class Runner implements AutoCloseable {
         }
     }
 
-    /** Applies a setup that undoes the last program's settings, lets the kernel settle, and reads its counters. */
+    /**
+     * Takes one reading: undoes the last program's settings, lets the kernel settle, and reads the leak counters.
+     *
+     * @param neutralSetup the setup that undoes the settings. It is run as a program without calls
+     */
     Reading readCounters(Call neutralSetup) {
         cost += READING_COST;
         Outcome afterSetup = next(new Program(neutralSetup, List.of()), /* profile= */ false);
@@ -560,7 +592,11 @@ public final class Runner implements AutoCloseable {
         return crash == null ? readSettledCounters(settling.console()) : new Reading(Usage.NONE, crash);
     }
 
-    /** Reads the counters of a kernel that has settled, and has printed {@code console} meanwhile. */
+    /**
+     * Reads the counters of a kernel that has settled.
+     *
+     * @param console the kernel's console output while it settled
+     */
     Reading readSettledCounters(String console) {
         CounterReader reader = new CounterReader(this);
         Reading reading = reader.read(console);
@@ -573,7 +609,7 @@ public final class Runner implements AutoCloseable {
      * there is none.
      */
     private @Nullable Failure crashOutsideCalls(Trace trace) {
-        return findCrashOrBreach(trace, NO_CALL, Monitoring.of(List.of(), trace));
+        return findCrashOrBreach(trace, NO_CALL, Monitoring.of(/* calls= */ List.of(), trace));
     }
 
     /**
@@ -581,15 +617,19 @@ public final class Runner implements AutoCloseable {
      * #coverage()} and {@link #forReview()}.
      *
      * @param call the number of the call to blame for a crash, or {@link #NO_CALL}
+     * @param monitoring the results of checking the trace against the rules for page tables and TLBs
      */
     private @Nullable Failure findCrashOrBreach(Trace trace, int call, Monitoring monitoring) {
         trace.addCoverageTo(coverage);
-        Failure crash = Crashes.find(trace, call, stack -> symbols().stack(stack));
+        // The lambda turns the addresses of a stack into function names. It delays symbols(), which may reset the VM,
+        // until a crash needs the names.
+        Failure crash = Crashes.find(trace, call, addresses -> symbols().stack(addresses));
         forReview.addAll(monitoring.rules().forReview());
         Breach breach = monitoring.rules().firstFailure();
         if (crash != null || breach == null) {
             return crash;
         }
+        // origin() tells the report where each page table event of the breach comes from.
         return BreachReport.of(breach, trace.mmu()::origin, symbols());
     }
 
@@ -626,7 +666,7 @@ public final class Runner implements AutoCloseable {
     Symbols symbols() {
         Symbols cached = symbols;
         if (cached == null) {
-            reset(setup);
+            reset(currentSetup);
             cached = new Symbols(image.symbols(vm()));
             symbols = cached;
         }

@@ -71,15 +71,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The <em>base</em> is the kernel without the patch under test. A <em>behaviour change</em> is a difference from the
  * base that the specification allows. The <em>executor</em> is the test program in the guest. A <em>further search</em>
  * follows the first search, for example on kernels with lockdep, and has a summary of its own. <em>Triage</em> decides
- * whether a failure is the patch's fault.
+ * whether a failure is the patch's fault. The patch may be a whole <em>series</em> of patches. A <em>signature</em> is
+ * the text that identifies a failure or a behaviour change across runs. A <em>counterexample</em> is a saved test that
+ * once showed a bug, and that can be replayed on a kernel. A <em>litmus test</em> is a short, usually racy test whose
+ * result is a table of the outcomes seen.
+ *
+ * <p>The notes go to two places. The <em>complete report</em> has all notes, and the terminal shows only a selection.
  */
 public final class KernelSummary {
     /** The only page size with which arm64 selects {@code ARCH_WANTS_THP_SWAP}. */
     private static final int THP_SWAP_PAGE_SIZE = 4096;
 
     /**
-     * Under these rules, triage excuses a failure although the patch has caused it. The user should still see that
-     * failure.
+     * The rules by which triage excuses a failure although the patch has brought it about: the patch adds a slab cache
+     * that only looks like a leak, or leads a program to a bug that the base has with other settings. The user should
+     * still see these failures.
      */
     private static final Set<Judgement.Rule> EFFECTS_OF_PATCH =
             Set.of(Judgement.Rule.BOUNDED_CACHE, Judgement.Rule.OTHER_SETTINGS);
@@ -98,12 +104,16 @@ public final class KernelSummary {
     /** The names and signatures of the behaviour changes reported so far. Further summaries share this set. */
     private Set<String> reportedChanges = new HashSet<>();
 
-    /** The behaviour changes that do not fail the run; null until something has been compared with the base. */
+    /**
+     * The behaviour changes that do not fail the run. Null means that the report has no row for behaviour changes, as
+     * when nothing was compared with the base. An empty list means that a comparison has found no change.
+     */
     private @Nullable List<TestResult> changes;
 
     /** The description of the search; null if there was none. */
     private KernelReport.@Nullable Searched searched;
 
+    /** Which changed lines have run; null until {@link #addCoverage} is called. */
     private @Nullable CoverageReport coverage;
 
     /** Takes the tables of litmus tests if several kernels are compared; otherwise null. */
@@ -113,6 +123,7 @@ public final class KernelSummary {
     private int unreplayableCount;
 
     private boolean endedAtBoot;
+    /** See {@link #patch()}. */
     private String patch = "";
 
     /**
@@ -135,12 +146,14 @@ public final class KernelSummary {
         if (search != null) {
             detail(Topic.SEARCHED, name + ": " + search.extent());
         }
+        // Of the further search's notes, keep only the notes on known failures and on triage.
         further.notes.stream()
                 .filter(note -> note.topic() == Topic.KNOWN || note.topic() == Topic.TRIAGE)
                 .forEach(notes::add);
         addRulesForReview(further.counters.group(CounterGroup.REVIEW).keySet());
         further.errorsAfterBoot().forEach(error -> counters.add(CounterGroup.EXECUTOR_ERROR, error, 1));
-        // An empty list of changes does not show that anything was compared.
+        // With an empty list, addComparison() would make the report say "no behaviour change". But the further search
+        // may have compared nothing.
         if (!furtherChanges.isEmpty()) {
             addComparison(furtherChanges, /* strict= */ false);
         }
@@ -152,9 +165,10 @@ public final class KernelSummary {
         caveats.addAll(other.caveats);
     }
 
-    /** Adds the results and notes of one of several kernels. */
+    /** Adds the results and notes of one kernel, in a run that tests several kernels. */
     public void addKernel(String name, KernelSummary kernel) {
         kernel.tests.forEach(test -> show(test.withName(test.name() + " on " + name)));
+        // Skip the OUTPUT notes, since show() has just written them again with the kernel's name.
         kernel.notes.stream().filter(note -> note.topic() != Topic.OUTPUT).forEach(notes::add);
         kernel.caveats.forEach(this::caveat);
         counters.add(kernel.counters);
@@ -206,14 +220,16 @@ public final class KernelSummary {
     }
 
     /**
-     * Ends the run: adds the notes that follow from the counters, and applies {@code --baseline}. Call it once.
+     * Ends the run: adds the notes that follow from the counters, and excuses the failures whose signatures the file of
+     * {@code --baseline} lists. Call this method only once.
      *
-     * @param results the {@link #tests}, after the caller has explained them
+     * @param results the {@link #tests}, to which the caller may have added explanations
      * @param passed the message for a PASS. If it is empty, the message says how much was tested
      */
     public KernelReport report(List<TestResult> results, RunContext context, String passed) {
         describeReviews();
         describeErrors();
+        // Add the notes on the checks of the TLB rules and of the kernel's invariants.
         MonitorNotes.addTo(this, counters);
         describePromises();
         if (unreplayableCount > 0) {
@@ -230,9 +246,10 @@ public final class KernelSummary {
         if (!accepted.isEmpty()) {
             caveats.add(accepted.size() + " accepted by --baseline");
         }
-        RunResult judged = context.baseline().apply(new RunResult(results, List.of()));
+        RunResult afterBaseline = context.baseline().apply(new RunResult(results, List.of()));
         boolean interrupted = context.stop().requested();
-        List<TestResult> finalResults = (interrupted ? judged.interrupted() : judged).tests();
+        // An interrupted run must not pass. RunResult.interrupted() returns results that ensure this.
+        List<TestResult> finalResults = (interrupted ? afterBaseline.interrupted() : afterBaseline).tests();
         return new KernelReport(
                 patch,
                 finalResults,
@@ -245,7 +262,10 @@ public final class KernelSummary {
                 passed.isEmpty() ? "no new failure in " + extent(finalResults) : passed);
     }
 
-    /** How much was tested, for the message of a PASS. */
+    /**
+     * Says how much was tested, for the message of a PASS. A run without a search is described by the number of
+     * counterexamples that it has replayed.
+     */
     private String extent(List<TestResult> finalResults) {
         long skipped = finalResults.stream()
                 .filter(test -> test.verdict() == Verdict.SKIP)
@@ -303,7 +323,10 @@ public final class KernelSummary {
         }
     }
 
-    /** Notes how far each promise (a rule of the MTE ABI) was checked. */
+    /**
+     * Notes how far each promise was checked. A promise is a rule of the kernel's documented ABI for MTE (Arm's memory
+     * tagging). Adds nothing if the run has checked no promise.
+     */
     private void describePromises() {
         if (counters.sum(CounterGroup.PROMISE) + counters.sum(CounterGroup.BROKEN_PROMISE) > 0) {
             Promise.ALL.forEach(promise -> detail(Topic.PROMISES, promise.name() + ": " + statusOf(promise, counters)));
@@ -328,8 +351,8 @@ public final class KernelSummary {
     /**
      * Records that the kernel was compared with its base, and adds the behaviour changes found, which may be none.
      *
-     * @param strict whether behaviour changes fail the run. The report then shows them as failures, and not in the row
-     *     of changes
+     * @param strict whether behaviour changes fail the run. The report then shows them among the failures, and not in
+     *     its separate row for behaviour changes
      */
     public void addComparison(List<TestResult> found, boolean strict) {
         tests.addAll(found);
@@ -359,7 +382,7 @@ public final class KernelSummary {
         }
     }
 
-    /** Adds the result that {@link VerdictTable} gives to an observation. */
+    /** Adds a result for something that the run has observed. {@link VerdictTable} decides its verdict. */
     public void add(Evidence evidence) {
         add(VerdictTable.judge(evidence));
     }
@@ -388,12 +411,17 @@ public final class KernelSummary {
         line(Topic.FILE, text);
     }
 
-    /** Names the file of a failure that the run ended too early to shrink. */
+    /** Names the file of a failing program that was not minimised, because the run ended too early. */
     public void reportUnshrunkFile(Path file) {
         line(Topic.FILE, "a failure was not shrunk; written to " + file);
     }
 
-    /** Names a file that was written. If it is {@code withheld} as a possible security bug, says how to report that. */
+    /**
+     * Names a file that was written.
+     *
+     * @param withheld whether the file shows a possible security bug, whose details the report leaves out. The notes
+     *     then say how to report such a bug
+     */
     public void reportFile(Path file, boolean withheld) {
         line(Topic.FILE, "written to " + file);
         if (withheld) {
@@ -406,18 +434,21 @@ public final class KernelSummary {
         if (!vm.monitored()) {
             line(Topic.SKIPPED, "the TLB rules and the invariants, because of " + VmConfig.NO_MONITORS);
         } else if (vm.layout().equals(Layout.NONE)) {
+            // The layout has the addresses and field offsets by which kernel structures are read. It is known only for
+            // a kernel that pagetwin has built from a source tree.
             detail(Topic.SKIPPED, "the invariants of pages and swap slots: they need --tree");
         } else {
-            List<Layout.Part> unread = Stream.of(Layout.Part.values())
+            // A part of the kernel's state cannot be read if the layout lacks a symbol or field that the part needs.
+            List<Layout.Part> unreadable = Stream.of(Layout.Part.values())
                     .filter(part -> !vm.layout().missing(part).isEmpty())
                     .toList();
-            if (!unread.isEmpty()) {
-                String parts = unread.stream()
+            if (!unreadable.isEmpty()) {
+                String parts = unreadable.stream()
                         .map(Output::lower)
                         .collect(Collectors.joining(" and "))
                         .replace('_', ' ');
                 // As an example, name the first symbol or field that was not found.
-                String name = vm.layout().missing(unread.get(0)).get(0);
+                String name = vm.layout().missing(unreadable.get(0)).get(0);
                 line(Topic.SKIPPED, "the invariants of " + parts + ": found no " + name + " in this kernel");
             }
         }
@@ -435,11 +466,11 @@ public final class KernelSummary {
     }
 
     /**
-     * Adds the counterexamples that passed or were skipped. A counterexample that has failed (DIVERGED) is reported
-     * elsewhere, by the judge of the search.
+     * Adds a result for each replayed counterexample that has passed or was skipped. A counterexample that has failed
+     * ({@code DIVERGED}) is left out, since triage reports it like any other failure.
      */
     public void addReplayed(List<JobResult.Replayed> results) {
-        Map<String, List<String>> skipped = new TreeMap<>();
+        Map<String, List<String>> skippedByReason = new TreeMap<>();
         for (JobResult.Replayed result : results.stream()
                 .sorted(Comparator.comparing(JobResult.Replayed::name))
                 .toList()) {
@@ -448,11 +479,11 @@ public final class KernelSummary {
             }
             if (result.end() == ReplayEnd.NOT_APPLICABLE) {
                 unreplayableCount++;
-                skipped.computeIfAbsent(result.message(), unused -> new ArrayList<>())
+                skippedByReason.computeIfAbsent(result.message(), unused -> new ArrayList<>())
                         .add(Directories.name(Path.of(result.name())));
             }
         }
-        skipped.forEach((reason, names) ->
+        skippedByReason.forEach((reason, names) ->
                 detail(Topic.REPLAYED, "SKIP " + names.size() + " (" + reason + "): " + String.join(", ", names)));
     }
 
@@ -476,14 +507,15 @@ public final class KernelSummary {
 
     /** Names the failures of the base on programs that the patched kernel passes. */
     public void reportFixes(List<Finding> findings) {
+        // Redaction.name() gives the signature of a failure, or only its title if it may be a security bug.
         List<String> names = findings.stream().map(Redaction::name).distinct().toList();
         names.forEach(name -> add(new FixedFailure(name)));
         names.forEach(name -> line(Topic.FIXED, name));
     }
 
     /**
-     * Adds the notes on which changed lines have run. Returns {@code results} with the verdict on that coverage, unless
-     * the run ended at boot or was interrupted.
+     * Adds the notes on which changed lines have run. Returns {@code results} plus one further result, which says
+     * whether enough changed lines have run. That result is not added if the run ended at boot or was interrupted.
      *
      * @param gate the coverage that {@code --fail-under} demands
      */
@@ -497,14 +529,14 @@ public final class KernelSummary {
         // An interrupted run has not got to all code, so it cannot say what never runs.
         boolean interrupted = stop.requested();
         CoverageReport report = interrupted ? withoutGaps(measured) : measured;
-        TestResult judged = VerdictTable.judge(new LineCoverage(gate, report));
+        TestResult coverageResult = VerdictTable.judge(new LineCoverage(gate, report));
         line(Topic.COVERAGE, report.summary() + (interrupted ? "; the run was interrupted" : ""));
         coverage = report;
-        boolean passes = judged.verdict() == Verdict.PASS && results.stream().noneMatch(TestResult::isNewFailure);
+        boolean passes = coverageResult.verdict() == Verdict.PASS && results.stream().noneMatch(TestResult::isNewFailure);
         describeUntestedLines(report, passes, interrupted);
         return interrupted
                 ? results
-                : Stream.concat(results.stream(), Stream.of(judged)).toList();
+                : Stream.concat(results.stream(), Stream.of(coverageResult)).toList();
     }
 
     /** Records that the run ended before any test could start. The coverage is then unknown. */
@@ -523,6 +555,8 @@ public final class KernelSummary {
     /** Adds a skipped result for each feature that this kernel lacks, and a note for each reason. */
     public void reportMissingFeatures(Capabilities kernel) {
         List<UnmetNeeds> skips = new ArrayList<>();
+        // The kernel saves the MTE tags of a swapped-out page in a kmalloc object. A leak of these objects shows only
+        // if the kernel counts slab objects.
         if (!kernel.countsSlabs()) {
             skips.add(new UnmetNeeds("leaks of saved tags", List.of(Replayer.NO_SLABS)));
         }
@@ -535,15 +569,19 @@ public final class KernelSummary {
         byReason.forEach((reason, names) -> background(Topic.SKIPPED, String.join(", ", names) + ": " + reason));
     }
 
-    /** The same coverage without its gaps, which are the explanations of code that never ran. */
+    /**
+     * Returns the same coverage without its gaps. A <em>gap</em> is a group of changed lines that never ran, with an
+     * explanation.
+     */
     private static CoverageReport withoutGaps(CoverageReport measured) {
-        return new CoverageReport(measured.hunks(), List.of(), measured.knobs());
+        return new CoverageReport(measured.hunks(), /* gaps= */ List.of(), measured.knobs());
     }
 
     /**
-     * Notes the changed lines that did not run, or do not count. A <em>gap</em> is changed code that never ran. The
-     * terminal shows gaps only if the run passes. After a failure the search has ended early, so gaps say nothing. If
-     * the coverage is too low, the result of the coverage check explains the gaps.
+     * Notes the changed lines that did not run, or that do not count towards the coverage.
+     *
+     * <p>The terminal shows the gaps only if the run passes. If a test has failed, the search has ended early, so the
+     * gaps mean nothing. If the coverage is too low, the failing result of the coverage check already lists the gaps.
      */
     private void describeUntestedLines(CoverageReport report, boolean passes, boolean interrupted) {
         boolean passesInFull = passes && !interrupted;
@@ -556,6 +594,8 @@ public final class KernelSummary {
         if (passesInFull) {
             CoverageGate.advice(report).forEach(advice -> line(Topic.UNTESTED, advice));
         }
+        // Two kinds of lines do not count. A FOLDED line has no instruction of its own, although its condition ran. An
+        // EXEMPT line cannot run in this guest, whatever the program.
         report.places(Status.FOLDED).forEach(place -> line(Topic.UNCOUNTED, place));
         report.places(Status.EXEMPT).forEach(place -> line(Topic.UNCOUNTED, place));
     }

@@ -37,12 +37,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ul>
  *
  * <p>Each is obtained on first use. A tool is taken from the cache or from PATH if it passes a <em>trial</em>, a short
- * test run. Otherwise it is fetched with {@link Apt}. All work on the cache is done under the {@link SetupLock}.
+ * test run. Otherwise it is fetched with {@link Apt}. All work on the cache is done under the {@link SetupLock}, which
+ * keeps other runs of pagetwin out. A <em>suite</em> is a Debian release, such as trixie.
  */
 public final class Setup {
     /** The memory of a NUMA node that suffices for a distribution's kernel. */
     public static final int DEFAULT_MEGABYTES = 192;
 
+    /** With 16K pages a huge page has 32 MB instead of 2 MB, so a guest needs this much more memory in each node. */
     private static final int EXTRA_MEGABYTES_FOR_16K_PAGES = 384;
 
     /** The offset of the flags in the header of an arm64 Image. Bits 1 and 2 give the page size. */
@@ -53,12 +55,14 @@ public final class Setup {
 
     private final Stop stop;
     private final KernelCache cache;
+    /** The Debian mirror from which packages are fetched. */
     private final Mirror mirror;
     private final Consumer<String> log;
     private final Consumer<String> progress;
     /** The apt configuration for each suite and architecture. It is valid only while the lock is held. */
     private final Map<String, Apt> apts = new HashMap<>();
 
+    /** The downloads so far, for {@link #reportTotal}. */
     private final List<Apt.Fetched> fetched = new ArrayList<>();
 
     /**
@@ -70,10 +74,13 @@ public final class Setup {
     /** Whether tools on PATH may be used. */
     private boolean usesPath = true;
 
-    private @Nullable Sandbox sandbox;
-    private @Nullable VmHost host;
-    private @Nullable Toolchain toolchain;
+    /** The clang and lld that build kernels; null to build with gcc. */
     private @Nullable Llvm llvm;
+    
+    // Each of these four fields is null until its tool is first needed. withoutSandbox() sets the sandbox earlier.
+    private @Nullable Sandbox sandbox;
+    private @Nullable VmHost qemuHost;
+    private @Nullable Toolchain toolchain;
     private GuestProgram.@Nullable Binary executor;
 
     /**
@@ -113,7 +120,7 @@ public final class Setup {
     }
 
     /**
-     * Fills the cache.
+     * Fills the cache with the tools and with the given stock kernels, and logs what is ready.
      *
      * @param kernels versions such as {@code 6.12} or {@code newest}
      * @param qemu a QEMU executable to use instead of Debian's, or null
@@ -124,25 +131,29 @@ public final class Setup {
                 kernels.stream().map(KernelVersion::of).distinct().toList();
         withLock(() -> {
             if (qemu != null) {
+                // Test the user's QEMU. If it works, a link in the cache makes later runs use it too.
                 tryQemu(qemu.toAbsolutePath(), plugin());
                 Qemu.use(qemu.toAbsolutePath(), cache.qemuDirectory());
             }
             if (!missingPrograms(/* needsCrossCompiler= */ true).isEmpty()) {
-                // Report all missing tools together, so that the user installs them in one go.
+                // The user has to install something anyway. So also list the missing tools for kernel builds, so that
+                // the user can install everything in one go.
                 requireNoneMissing(missingForBuilds());
             }
             Path program = workingQemu().qemu();
             for (KernelVersion version : versions) {
                 KernelImage image = kernel(version);
+                // The result is not needed. The call puts the executor and the initramfs into the cache.
                 guestFor(image, DEFAULT_MEGABYTES);
                 log.accept("kernel " + image.name() + ": " + image.release() + " is ready");
             }
             log.accept("QEMU: version " + Qemu.version(program, cache.scratch()) + ", " + program);
             log.accept("compiler: " + compiler().prefix() + "gcc");
             log.accept("sandbox: " + (sandbox().confines() ? sandbox().bubblewrap() : "none"));
+            // withLock() demands a result, which is ignored here.
             return program;
-        });
-        reportTotal();
+            });
+            reportTotal();
     }
 
     /** A kernel that is ready to boot. */
@@ -158,10 +169,11 @@ public final class Setup {
      */
     public Prepared prepare(List<String> kernel, @Nullable Path modules) {
         return withLock(() -> {
-            // anyBuild() is a cached binary, whichever compiler has built it.
+            // The executor must be compiled only if the cache has no binary of it from any compiler.
             boolean mustCompileExecutor =
                     GuestProgram.executor(cache).anyBuild().isEmpty();
             requireNoneMissing(missingPrograms(mustCompileExecutor));
+            // Tell the paths of a kernel that the user has built from the version of a stock kernel.
             boolean isUsersKernel = BuiltKernel.names(kernel);
             if (isUsersKernel) {
                 KernelImage own =
@@ -177,8 +189,8 @@ public final class Setup {
     }
 
     /**
-     * Returns the guest for an image, with this much memory in each NUMA node. The image's module directory need not
-     * exist.
+     * Returns the configuration of a guest that boots an image, with {@code megabytes} of memory in each NUMA node. The
+     * image's module directory need not exist.
      *
      * @throws SetupException if QEMU, the plugin or the executor cannot be had
      */
@@ -187,11 +199,13 @@ public final class Setup {
     }
 
     /**
-     * Returns another machine's guest with local copies of its files, and this machine's QEMU and plugin.
+     * Adapts a guest that was configured on another machine of a cluster, so that the guest can run here. The result
+     * uses this machine's QEMU and plugin. {@code image} and {@code initramfs} are local copies of the guest's files.
      *
      * @throws SetupException if QEMU or the plugin cannot be had
      */
     public VmConfig adopt(VmConfig vm, Path image, Path initramfs) {
+        // If the user has turned the sandbox off on the other machine, turn it off here too.
         if (!vm.host().sandbox().confines()) {
             withoutSandbox();
         }
@@ -208,7 +222,8 @@ public final class Setup {
     }
 
     /**
-     * Returns a new archive for the files of a user's program. It already holds {@link Protocol#COMMAND_DISK}.
+     * Returns a new initramfs archive, to which the caller adds a user's program that is to run in the guest. The
+     * archive already holds {@link Protocol#COMMAND_DISK}, the ext4 image that is the program's working directory.
      *
      * @throws SetupException if mke2fs fails
      */
@@ -217,7 +232,8 @@ public final class Setup {
     }
 
     /**
-     * Returns a sysroot with Debian's arm64 libc and the libraries of mm's selftests. Without apt it may not exist.
+     * Returns a sysroot with Debian's arm64 libc and the libraries of mm's selftests. If the cache lacks the sysroot
+     * and the host has no apt, the returned directory does not exist.
      *
      * @throws SetupException if the download fails
      */
@@ -226,9 +242,10 @@ public final class Setup {
             Path directory = cache.root().resolve("libc");
             if (!Files.exists(directory) && Apt.available()) {
                 List<String> packages = List.of("libc6-dev", "libcap-dev", "libnuma-dev", "liburing-dev", "libstdc++6");
-                reportFetched("libc", apt(Suite.TRIXIE, "arm64").install(packages, directory, (root, to) -> {
-                    Files.move(root.resolve("usr"), to.resolve("usr"));
-                    Files.createSymbolicLink(to.resolve("lib"), Path.of("usr/lib"));
+                // The lambda picks from the unpacked packages the files that the cache keeps.
+                reportFetched("libc", apt(Suite.TRIXIE, "arm64").install(packages, directory, (unpacked, destination) -> {
+                    Files.move(unpacked.resolve("usr"), destination.resolve("usr"));
+                    Files.createSymbolicLink(destination.resolve("lib"), Path.of("usr/lib"));
                 }));
             }
             return directory;
@@ -236,29 +253,33 @@ public final class Setup {
     }
 
     /**
-     * Unpacks Debian's kernel sources, which are GPL-2.0, as a new directory. Returns the version of their package.
+     * Unpacks Debian's kernel sources, which are GPL-2.0, as a new directory. Returns the version of their Debian
+     * package.
      *
-     * @param directories the parts of the tree to keep; all if there are none
+     * @param tree the directory to create
+     * @param directories the parts of the tree to keep. An empty list keeps the whole tree
      * @throws SetupException if the version cannot be found, fetched or unpacked
      */
     public String sources(String version, Path tree, List<String> directories) {
         return withLock(() -> {
+            // Find the newest source package of this version, and the suite that offers it.
             KernelVersion.Offer offer = KernelVersion.of(version)
                     .offer(suite -> apt(suite, "arm64").named(Pattern.compile("linux-source-\\d.*")), log);
-            String name = offer.offered().name();
-            apt(offer.suite(), "arm64").installExactly(List.of(offer.offered()), tree, (root, to) -> {
+            Apt.PackageVersion sourcePackage = offer.offered();
+            String name = sourcePackage.name();
+            apt(offer.suite(), "arm64").installExactly(List.of(sourcePackage), tree, (unpacked, destination) -> {
                 progress.accept("unpacking " + name);
-                String archive = root + "/usr/src/" + name + ".tar.xz";
+                String archive = unpacked + "/usr/src/" + name + ".tar.xz";
                 List<String> tar =
                         new ArrayList<>(List.of("tar", "--strip-components=1", "-I" + cache.xz(), "-xf", archive));
                 directories.forEach(directory -> tar.add(name + "/" + directory));
-                new Subprocess(tar).in(to).run(root, Duration.ofMinutes(15)).orThrow(name + ": cannot be unpacked, ");
+                new Subprocess(tar).in(destination).run(unpacked, Duration.ofMinutes(15)).orThrow(name + ": cannot be unpacked, ");
                 // Debian appends rules to .gitignore that make git ignore the whole tree, so delete them. A failure is
                 // ignored, since a partial tree has no .gitignore.
-                new Subprocess("sed", "-i", "/^# Debian packaging/,$d", to + "/.gitignore")
-                        .run(root, Duration.ofMinutes(1));
+                new Subprocess("sed", "-i", "/^# Debian packaging/,$d", destination + "/.gitignore")
+                        .run(unpacked, Duration.ofMinutes(1));
             });
-            return offer.offered().version();
+            return sourcePackage.version();
         });
     }
 
@@ -271,6 +292,7 @@ public final class Setup {
         requireNoneMissing(withLock(this::missingForBuilds));
     }
 
+    /** The programs that the user must install before this host can build and boot a kernel. */
     private List<String> missingForBuilds() {
         List<String> missing = missingPrograms(/* needsCrossCompiler= */ true);
         missing.addAll(HostPackages.missing(List.of("patch")));
@@ -279,12 +301,13 @@ public final class Setup {
     }
 
     /**
-     * The programs that the user must install before a guest can run. With apt, pagetwin fetches all except the C
-     * compiler of the host.
+     * The programs that the user must install before a guest can run. With apt, pagetwin fetches QEMU, bubblewrap and
+     * the cross compiler itself. It never fetches the host's own C compiler.
      */
     private List<String> missingPrograms(boolean needsCrossCompiler) {
         List<String> missing = new ArrayList<>();
         if (!Apt.available()) {
+            // A sandbox that is already set either works or was turned off, so bubblewrap is not missing then.
             if (sandbox == null && !Files.exists(cache.bubblewrapDirectory())) {
                 missing.addAll(HostPackages.missing(List.of(Bubblewrap.PROGRAM)));
             }
@@ -297,6 +320,7 @@ public final class Setup {
                 missing.add(Compiler.PROGRAM);
             }
         }
+        // The host's C compiler is needed only if the cache has no binary of the plugin.
         if (GuestProgram.plugin(cache).anyBuild().isEmpty()) {
             missing.addAll(HostPackages.missing(List.of("cc")));
         }
@@ -319,10 +343,12 @@ public final class Setup {
                 qemu.withVersions(versions), image.image(), initramfs, megabytes + extraMegabytesFor(image.image()));
     }
 
+    /** Returns the executor, from the cache if possible. Otherwise compiles it with the cross compiler. */
     private GuestProgram.Binary executor() {
         GuestProgram.Binary binary = executor;
         if (binary == null) {
-            // If PATH is ignored, fetch the compiler first, so that a cached build by another compiler is not taken.
+            // get() looks for a cached binary that the first compiler of this list has built. With an empty list it
+            // would take a binary from any compiler. So if PATH is ignored, the compiler is fetched first.
             List<Path> installed = usesPath ? Compiler.installed(cache) : List.of(crossGcc());
             binary = GuestProgram.executor(cache).get(installed, this::crossGcc);
             executor = binary;
@@ -334,7 +360,9 @@ public final class Setup {
         return Path.of(compiler().prefix() + "gcc");
     }
 
+    /** Returns the QEMU plugin, from the cache if possible. Otherwise compiles it with the host's {@code cc}. */
     private GuestProgram.Binary plugin() {
+        // The lambda provides the compiler, and runs only if the plugin has to be compiled.
         return GuestProgram.plugin(cache).get(onPath(List.of("cc")), () -> {
             requireNoneMissing(HostPackages.missing(List.of("cc")));
             return onPath(List.of("cc")).get(0);
@@ -342,7 +370,8 @@ public final class Setup {
     }
 
     /**
-     * Returns the extra megabytes that an image needs. With 16K pages a PMD maps 32 MB, and a program may hold twenty.
+     * Returns the extra megabytes that an image needs for its page size. With 16K pages a PMD-sized huge page has 32
+     * MB, and a test program may hold twenty huge pages.
      */
     private static int extraMegabytesFor(Path image) {
         try (InputStream in = Files.newInputStream(image)) {
@@ -355,6 +384,7 @@ public final class Setup {
         }
     }
 
+    /** Does work while no other run can change the cache. */
     private <T> T withLock(Supplier<T> work) {
         try {
             return new SetupLock(cache, progress, stop).run(work);
@@ -373,6 +403,7 @@ public final class Setup {
         log.accept(downloads + "; " + cache.root() + " has " + Directories.megabytes(Directories.size(cache.root())));
     }
 
+    /** Returns the apt for the packages of a suite and architecture. Throws if the host has no apt. */
     private Apt apt(Suite suite, String architecture) {
         Apt.check();
         return apts.computeIfAbsent(
@@ -381,6 +412,7 @@ public final class Setup {
                         cache.aptDirectory().resolve(aptSession).resolve(name), suite, architecture, mirror, progress));
     }
 
+    /** Returns the apt for programs that run on this host, such as QEMU. */
     private Apt hostApt() {
         Apt.check();
         return apt(Suite.TRIXIE, Apt.host(cache.scratch()));
@@ -400,7 +432,7 @@ public final class Setup {
     /**
      * Returns a working tool. The candidates are the cached copy if it exists, and otherwise the programs on PATH. If
      * no candidate passes its trial, the tool is fetched. A cached copy is preferred because it exists only if the user
-     * chose it, or if the programs on PATH have failed before.
+     * chose it, or if PATH had no working program before.
      *
      * @param name the tool's name in the log
      * @param trial tests a candidate, and throws {@link SetupException} if it does not work
@@ -424,6 +456,8 @@ public final class Setup {
                 log.accept(name + ": passing over " + e.getMessage());
             }
         }
+        // Without apt nothing can be fetched, so say what is wrong with PATH. If PATH is ignored, fetch.get() below
+        // reports the missing apt instead.
         if (usesPath && !Apt.available()) {
             String program = Directories.name(cached);
             throw new SetupException(
@@ -440,6 +474,7 @@ public final class Setup {
         return stop.requested() || DiskSpace.shortage(cache.root()).isPresent();
     }
 
+    /** Returns a sandbox that has passed its trial, or {@link Sandbox#NONE} if the sandbox is turned off. */
     private Sandbox sandbox() {
         if (sandbox != null) {
             return sandbox;
@@ -455,16 +490,19 @@ public final class Setup {
             return sandbox;
         } catch (SetupException e) {
             if (!isInterruptedOrDiskFull()) {
+                // Delete the fetched bubblewrap, since it would hide a working one that the user installs.
                 Bubblewrap.discard(directory);
             }
+            // RESTRICTION is the path of Ubuntu's sysctl that restricts user namespaces, a common cause.
             throw new SetupException(
                     "no sandbox can be made: " + e.getMessage() + "; " + Bubblewrap.advice(Bubblewrap.RESTRICTION), e);
         }
     }
 
     /**
-     * Returns a sandbox that can see the files that this program needs. A fetched program needs only its directory
-     * {@code bundle}. Any other program, or a link to one, needs files of the host.
+     * Returns a sandbox that can see the files that this program needs. A fetched program lies in the cache directory
+     * {@code bundle}, and needs only that directory. Any other program needs files of the host. A link in
+     * {@code bundle} points to the user's own program, so it needs files of the host too.
      */
     private Sandbox sandboxFor(Path program, Path bundle) {
         return program.startsWith(bundle) && !Files.isSymbolicLink(program)
@@ -474,30 +512,33 @@ public final class Setup {
 
     /** Returns a QEMU that has passed its trial, together with its sandbox. */
     private VmHost workingQemu() {
-        if (host == null) {
+        if (qemuHost == null) {
             // Get the sandbox and the plugin first. If one of them failed during QEMU's trial, QEMU would get the
             // blame, and another QEMU would be fetched in vain.
             sandbox();
             GuestProgram.Binary plugin = plugin();
-            host = findOrFetch(
+            qemuHost = findOrFetch(
                     "QEMU",
                     cache.qemuDirectory().resolve(Qemu.PROGRAM),
                     onPath(List.of(Qemu.PROGRAM)),
                     program -> tryQemu(program, plugin),
                     () -> Qemu.fetch(hostApt(), cache.qemuDirectory()));
         }
-        return host;
+        return qemuHost;
     }
 
+    /** The trial of a QEMU program: checks that it runs the plugin in the sandbox, and throws if it does not. */
     private VmHost tryQemu(Path program, GuestProgram.Binary plugin) {
         String version = Qemu.version(program, cache.scratch());
         VmHost candidate = new VmHost(
                 sandboxFor(program, cache.qemuDirectory()), program, QemuVersion.parse(version), plugin.file());
         Directories.withTemporary(cache.scratch(), work -> Qemu.trial(candidate, work));
+        // The executor's compiler is not known yet. guestFor() fills it in.
         return candidate.withVersions(
                 new ToolVersions(version, ToolVersions.UNKNOWN.executorCompiler(), plugin.compiler()));
     }
 
+    /** Returns a cross gcc that has passed its trial, together with clang and lld if {@link #llvm} is set. */
     private Toolchain compiler() {
         if (toolchain == null) {
             // As for QEMU, get the sandbox first, so that its failure is not blamed on the compiler.
@@ -516,31 +557,36 @@ public final class Setup {
 
     /** Returns a stock kernel from the cache, or fetches it. */
     private KernelImage kernel(KernelVersion wanted) {
-        String asked = wanted.version() + wanted.pages();
+        // For example "6.12", "6.12-16k" or "newest".
+        String requestedName = wanted.version() + wanted.pages();
         for (KernelImage image : cache.kernels()) {
             Path directory = cache.directoryOf(image.name());
             // A kernel that was fetched as "newest" has a marker file of that name in its directory.
-            if (image.name().equals(asked) || Files.exists(directory.resolve(asked))) {
+            if (image.name().equals(requestedName) || Files.exists(directory.resolve(requestedName))) {
                 if (Checksums.intact(directory)) {
                     return image;
                 }
                 log.accept("kernel " + image.name() + ": the cached copy is damaged or outdated");
             }
         }
-        return fetchKernel(wanted, asked);
+        return fetchKernel(wanted, requestedName);
     }
 
-    private KernelImage fetchKernel(KernelVersion wanted, String asked) {
+    /** Downloads the newest Debian kernel of the wanted version into the cache. */
+    private KernelImage fetchKernel(KernelVersion wanted, String requestedName) {
         KernelVersion.Offer offer = wanted.offer(suite -> apt(suite, "arm64").named(wanted.images()), log);
         Apt apt = apt(offer.suite(), "arm64");
-        Apt.PackageVersion image = offer.offered();
-        String name = wanted.name(image.version());
-        List<Apt.PackageVersion> parts = apt.withKernelDependencies(image.name(), wanted.parts());
-        reportFetched("kernel " + name, apt.installExactly(parts, cache.directoryOf(name), (root, to) -> {
-            KernelPackages.keep(cache, root, image.name().substring("linux-image-".length()), to);
-            Checksums.record(to);
+        Apt.PackageVersion imagePackage = offer.offered();
+        String name = wanted.name(imagePackage.version());
+        // The image, the modules and the config may be in separate packages.
+        List<Apt.PackageVersion> parts = apt.withKernelDependencies(imagePackage.name(), wanted.parts());
+        reportFetched("kernel " + name, apt.installExactly(parts, cache.directoryOf(name), (unpacked, destination) -> {
+            String release = imagePackage.name().substring("linux-image-".length());
+            // Keep only the image, the config and the needed modules.
+            KernelPackages.keep(cache, unpacked, release, destination);
+            Checksums.record(destination);
             // This marker file lets a later run find the kernel that "newest" stood for, even offline.
-            Files.createFile(to.resolve(asked));
+            Files.createFile(destination.resolve(requestedName));
         }));
         return cache.kernel(name);
     }

@@ -29,7 +29,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>{@link Guest} fills a trace by passing each message of the QEMU plugin to {@link #add}. Most data is kept by the
  * number of its call. Calls count from 1, and call 0 is the program's setup. A <em>step</em> is one call together with
  * the calls that race with it. A <em>profiled</em> run also records the moments at which each call could be preempted.
- * <em>Changed</em> code is the code that the patch under test changes.
+ * <em>Changed</em> code is the code that the patch under test changes. Kernel instructions are identified by a number
+ * (see {@link #instruction(long)}). The {@code struct}s that the comments name are the C payloads of the messages,
+ * which {@link Protocol} declares.
  *
  * <p>A program can pause between steps (see {@link Vm#runTo}). The trace of its continuation starts with a copy of the
  * results so far. Methods that say "since the last pause" cover only the new part.
@@ -47,20 +49,21 @@ public final class Trace {
     /** How a request ended. After a stall or a panic the guest must be reset or restored. */
     public enum End {
         DONE,
-        /** See {@link Vm#runTo}. */
+        /** The program has paused between two steps, and can be continued. */
         PAUSED,
         /** A process of the program ended before its time; see {@link Trace#waitStatus()}. */
         DIED,
+        /** The kernel has stopped making progress; see {@link Trace#stack()}. */
         STALLED,
         PANICKED
-    }
+        }
 
     /**
      * A preemption point: a moment during a call at which a lock was dropped or changed code ran. Races are started at
      * such moments.
      *
-     * @param delay in instructions from the start of the call
-     * @param instruction the changed instruction, or 0
+     * @param delay the number of instructions from the start of the call to this point
+     * @param instruction the number of the changed instruction that ran here, or 0 if a lock was dropped
      * @param context a hash of the innermost frames of the kernel stack
      */
     public record Point(int delay, int instruction, int context) {
@@ -73,12 +76,16 @@ public final class Trace {
     /**
      * A call that has returned.
      *
+     * <p>A call is normally exactly one system call. A <em>detour</em> is any way in which the executor has departed
+     * from that, for example by not making the system call because its preparation failed.
+     *
      * @param seen the call's result, and what it has read from memory
-     * @param detours what the executor did other than making exactly one system call
+     * @param detours the detours of this call; usually empty
      * @param hiddenError the first negative errno that the kernel returned, but that {@code seen} does not show because
      *     of a detour; 0 if there is none
-     * @param start guest time in nanoseconds
-     * @param injected whether {@code fail-nth} made something fail
+     * @param start the guest's time in nanoseconds when the call began
+     * @param end the guest's time in nanoseconds when the call returned
+     * @param injected whether the kernel's fault injection ({@code fail-nth}) made something fail in this call
      */
     public record Completion(
             Observation seen, long start, long end, boolean injected, Set<Detour> detours, int hiddenError) {
@@ -86,6 +93,8 @@ public final class Trace {
         public @Nullable String describeDetours(CallType type) {
             StringJoiner text = new StringJoiner("; ");
             detours.forEach(detour -> text.add(detour.text()));
+            // Some types of call always consist of several system calls. With NOT_MADE no system call ran, and the
+            // error is pagetwin's own.
             if (type.isSeveralSystemCalls() && seen.result() < 0 && !detours.contains(Detour.NOT_MADE)) {
                 text.add("the result is the first error of several system calls");
             }
@@ -105,9 +114,9 @@ public final class Trace {
     /**
      * The CPUs' work from the start of a call to its end.
      *
-     * @param invalidations TLBI instructions
-     * @param faults the aborts that a CPU took at the pages of the call
-     * @param localInvalidations the TLBI instructions that are not broadcast
+     * @param invalidations the number of TLB invalidation (TLBI) instructions
+     * @param faults the number of page faults on the pages that the call works on
+     * @param localInvalidations the number of TLBI instructions that were not broadcast to other CPUs
      */
     public record Cost(long instructions, long invalidations, long faults, long localInvalidations) {}
 
@@ -115,11 +124,17 @@ public final class Trace {
     public record Branch(int instruction, boolean taken) {}
 
     /**
-     * The blocks of kernel code that ran during a call for the first time in this request.
+     * The blocks of kernel code that ran during a call for the first time in this request. A <em>block</em> is a run of
+     * consecutive instructions. Each block is packed into one {@code long}:
      *
-     * <p>Each element is a {@code struct block}: the first instruction in the lower half, and the number of
-     * instructions in the upper. A block of length 0 reports the outcome of a changed branch instead: see
-     * {@link Protocol#BRANCH_TAKEN}.
+     * <ul>
+     *   <li>bits 0 to 31: the number of the first instruction;
+     *   <li>bits 32 to 47: the length, in instructions;
+     *   <li>bits 48 and above: normally 0.
+     * </ul>
+     *
+     * <p>An element of length 0 is not a block, but reports the outcome of a changed branch. Its lower half is the
+     * branch instruction, and its upper half is {@link Protocol#BRANCH_TAKEN} if the branch was taken.
      */
     private record CoverageBatch(int call, long[] blocks) {}
 
@@ -140,7 +155,8 @@ public final class Trace {
     /** The records of the kernel log, by their sequence numbers. */
     private final SortedMap<Long, Hooks.Logged> log = new TreeMap<>();
 
-    private final List<Hooks.Entry> entries = new ArrayList<>();
+    /** See {@link #entries()}. */
+    private final List<Hooks.Entry> interruptedStacks = new ArrayList<>();
     private final Set<ExecutorError> errors = new LinkedHashSet<>();
     private final MmuTrace mmu = new MmuTrace();
     /** The trace that this one continues; null if the program has not paused. */
@@ -163,7 +179,10 @@ public final class Trace {
 
     Trace() {}
 
-    /** A trace that continues an earlier one, at the end of a step. */
+    /**
+     * Starts the trace that continues a paused program. It copies the results of the earlier calls. The data that is
+     * not copied, such as {@link #mmu} and {@link #states}, covers only the time since the pause.
+     */
     Trace(Trace earlier) {
         this.earlier = earlier;
         completions.putAll(earlier.completions);
@@ -184,7 +203,10 @@ public final class Trace {
         console = earlier.console;
     }
 
-    /** The number that coverage gives to the kernel instruction at an address. An instruction has four bytes. */
+    /**
+     * Returns the number that identifies the kernel instruction at an address, for example as a bit in
+     * {@link #coverage()}. The number is the address divided by 4, the size of an instruction, and cut to 24 bits.
+     */
     public static int instruction(long address) {
         return (int) ((address >>> 2) % Protocol.TEXT_INSTRUCTIONS);
     }
@@ -212,7 +234,11 @@ public final class Trace {
         return pageTables.get(call);
     }
 
-    /** The pages that {@code observe} has reported: for each, the words of {@code struct page_state}. */
+    /**
+     * The states of the pages that an {@code observe} call has looked at, or null if the call reported none. The call
+     * {@code observe} inspects the state of pages and of the kernel. For each page, the array has the fields of
+     * {@code struct page_state}.
+     */
     public long @Nullable [] pageStates(int call) {
         return pageStates.get(call);
     }
@@ -229,22 +255,25 @@ public final class Trace {
 
     /**
      * Returns when a CPU first took an interrupt during a profiled call, in instructions from the start of the call, or
-     * {@link #NO_INTERRUPT}. Like preemption points, interrupts are recorded only until the call reports an access or a
-     * racing call begins.
+     * {@link #NO_INTERRUPT}. The recording of interrupts and of preemption points stops when the call reports what it
+     * has read from a page, or when a racing call begins.
      */
     public int interrupt(int call) {
         return interrupts.getOrDefault(call, NO_INTERRUPT);
     }
 
     /**
-     * Returns the kernel memory that a call has accessed. The footprint is empty unless the call was profiled since the
-     * last pause, on a VM of {@link Vm.Image#recording}.
+     * Returns the call's footprint, which lists its accesses to kernel memory. The footprint is empty unless the call
+     * was profiled since the last pause, on one of the slower VMs that {@link Vm.Image#recording} provides.
      */
     public Footprint footprint(int call) {
         return footprints.getOrDefault(call, Footprint.NONE);
     }
 
-    /** Returns the negative errno of each setting that a boot could not write, by the setting's index. */
+    /**
+     * Returns the settings, such as sysctls, that the kernel refused when the executor wrote them at boot. The key is
+     * the index of the setting, and the value is the negative errno.
+     */
     public SortedMap<Integer, Long> refusedSettings() {
         return refusedSettings;
     }
@@ -264,7 +293,10 @@ public final class Trace {
         return states;
     }
 
-    /** The number of states that were not read, because the kernel was still at work on user memory. */
+    /**
+     * The number of steps that are missing from {@link #states()}. The plugin does not read the kernel's state while
+     * the kernel is still at work on user memory.
+     */
     public int busyStates() {
         return busyStates;
     }
@@ -314,7 +346,7 @@ public final class Trace {
         List<Branch> branches = new ArrayList<>();
         for (CoverageBatch batch : batchesSincePause(first, last)) {
             for (long block : batch.blocks()) {
-                // A block without instructions stands for a branch. Its count field holds the branch's outcome.
+                // An element of length 0 stands for a branch, and its upper half is the outcome. See CoverageBatch.
                 if (blockLength(block) == 0) {
                     boolean taken = (block >>> Integer.SIZE) == Protocol.BRANCH_TAKEN;
                     branches.add(new Branch(blockStart(block), taken));
@@ -370,7 +402,10 @@ public final class Trace {
         return instructions - instructionsBeforePause;
     }
 
-    /** The executor's own requests that have failed, in order and without repetitions. */
+    /**
+     * The operations that the executor needed for its own work, and that have failed. They are in order, without
+     * repetitions. The program's calls are not among them.
+     */
     public List<ExecutorError> errors() {
         return List.copyOf(errors);
     }
@@ -389,14 +424,20 @@ public final class Trace {
         return console;
     }
 
-    /** The kernel log of every level, if {@link Hooks} have read it. */
+    /**
+     * The messages of the kernel log, of every level. Empty unless the request had {@link Hooks}, by which the plugin
+     * copies each message from printk.
+     */
     public List<Hooks.Logged> log() {
         return List.copyOf(log.values());
     }
 
-    /** The stacks that {@link Hooks.Kind#INTERRUPT} has recorded. */
+    /**
+     * The kernel stack of a call at the moment when a racing call began. Empty unless the request had a
+     * {@link Hooks.Kind#INTERRUPT} hook, which records that stack.
+     */
     public List<Hooks.Entry> entries() {
-        return entries;
+        return interruptedStacks;
     }
 
     /** Records how the request ended, and appends the console output during it. */
@@ -413,7 +454,7 @@ public final class Trace {
             case PAGE_TABLES -> pageTables.put(call, longs(payload));
             case POINT ->
                 points.computeIfAbsent(call, unused -> new ArrayList<>())
-                        .add(new Point(payload.getInt(), payload.getInt(), payload.getInt()));
+                        .add(new Point(/* delay= */ payload.getInt(), /* instruction= */ payload.getInt(), /* context= */ payload.getInt()));
             case INTERRUPT -> interrupts.put(call, (int) payload.getLong());
             case FOOTPRINT -> footprints.put(call, Footprint.decode(payload));
             // Here "call" is the index of the setting.
@@ -437,8 +478,9 @@ public final class Trace {
                 }
             }
             case LOG -> addLogRecord(call, payload);
-            case ENTRY -> addEntry(call, payload);
+            case ENTRY -> addInterruptedStack(call, payload);
             case FAST_PATHS -> fastPaths = true;
+            // The plugin sends STEP only if the program pauses there, and RESET when a panic resets the machine.
             case STEP -> end = End.PAUSED;
             case RESET -> end = End.PANICKED;
             case DIED -> {
@@ -449,13 +491,17 @@ public final class Trace {
                 stack = longs(payload);
                 end = End.STALLED;
             }
-            // The class Guest handles some of these messages. The others never leave QEMU.
+            // These messages never reach a trace: Guest handles some itself, and the others go only from the executor
+            // to the plugin.
             case READY, FETCH_SETTING, FETCH, BEGIN, LACKING, STOPPED ->
                 throw new IllegalArgumentException(type.name());
         }
     }
 
-    /** Decodes a {@code struct access}, and keeps it until its call returns. */
+    /**
+     * Decodes what a call has read from one page: a byte for the kind of fault, and then the data and tags. The access
+     * is kept until the call returns, and then becomes part of its {@link Completion}.
+     */
     private void addAccess(int call, ByteBuffer payload) {
         Observation.Fault fault = Observation.Fault.values()[payload.get()];
         Content content = Content.of(payload.array(), payload.position());
@@ -468,6 +514,7 @@ public final class Trace {
         long startTime = payload.getLong();
         long endTime = payload.getLong();
         boolean injected = payload.getShort() != 0;
+        // The executor sends the errno as a positive number.
         int hiddenError = -payload.getShort();
         Set<Detour> detours = Detour.inMask(payload.getInt());
         completions.put(call, new Completion(seen, startTime, endTime, injected, detours, hiddenError));
@@ -485,31 +532,32 @@ public final class Trace {
         log.put(sequence, new Hooks.Logged(call, text.replaceAll(UNPRINTABLE_IN_LOG, "?")));
     }
 
-    private void addEntry(int call, ByteBuffer payload) {
+    private void addInterruptedStack(int call, ByteBuffer payload) {
         int[] frames =
                 LongStream.of(longs(payload)).mapToInt(Trace::instruction).toArray();
-        entries.add(new Hooks.Entry(call, frames));
+        interruptedStacks.add(new Hooks.Entry(call, frames));
     }
 
     private static long[] concat(long[] first, long[] second) {
         return LongStream.concat(LongStream.of(first), LongStream.of(second)).toArray();
     }
 
-    /** The first instruction of a {@code struct block}. */
+    /** The first instruction of a block. The mask keeps the number in range, whatever the guest has sent. */
     private static int blockStart(long block) {
         return (int) block & (Protocol.TEXT_INSTRUCTIONS - 1);
     }
 
-    /** A block in the form that {@link Code} takes: its start in the upper half, and its end in the lower. */
+    /** Repacks a block into the form that {@link Code} takes: the start in the upper half, and the end in the lower. */
     private static long rangeOf(long block) {
         return ((long) blockStart(block) << Integer.SIZE) | blockEnd(block);
     }
 
+    /** The instruction after the last instruction of a block. */
     private static int blockEnd(long block) {
         return blockStart(block) + blockLength(block);
     }
 
-    /** The low 16 bits of the block's count. The higher bits mark the outcome of a branch. */
+    /** The number of instructions in a block, from bits 32 to 47. */
     private static int blockLength(long block) {
         return (int) (block >>> Integer.SIZE) & 0xffff;
     }
