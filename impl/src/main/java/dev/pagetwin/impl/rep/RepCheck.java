@@ -14,18 +14,20 @@ import dev.pagetwin.spec.id.SwapDeviceState;
 import java.util.Arrays;
 
 /**
- * Checks the representation invariant: that the kernel's redundant state agrees with itself. It works in two passes:
+ * Checks the representation invariant of the model kernel {@code k}. The kernel stores many facts twice: for example, a
+ * page's mapcount must equal the number of PTEs that map the page. The check works in two passes:
  *
  * <ol>
- *   <li>It walks everything that refers to a frame or slot (the shmem file, calls in progress, PTEs and pins), and
- *       counts the references.
+ *   <li>It walks everything that refers to a frame or slot (the shmem file, the system calls and faults in progress,
+ *       PTEs and pins), and counts the references.
  *   <li>It compares the counters, flags and back pointers of each frame and slot with those counts.
  * </ol>
  *
  * <p>An index is validated before it is used, so that corrupt state cannot crash the check.
  *
- * <p>The methods {@code malformed} and {@code miscounted} of the kernel's parts describe a problem, or return an empty
- * string if there is none.
+ * <p>Each part of the kernel checks its own fields, in a method called {@code malformed} or {@code miscounted}. Such a
+ * method returns the description of a problem, or an empty string if there is none. {@code k.cache} is the page cache
+ * of the model's one shmem file, and {@code k.mms} holds the address spaces.
  */
 public final class RepCheck {
     private final Core k;
@@ -35,7 +37,7 @@ public final class RepCheck {
     /** For each frame, the PTEs that map it. */
     private int[] mappings = new int[0];
 
-    /** For each head page, the references of the file, calls, PTEs and pins. */
+    /** For each head page, the references that the shmem file, calls in progress, PTEs and pins hold on its folio. */
     private int[] references = new int[0];
 
     /** For each head page, its pins. */
@@ -44,7 +46,10 @@ public final class RepCheck {
     /** For each slot, its swap entries in page tables and in the file. */
     private int[] swapEntries = new int[0];
 
-    /** For each slot, the faults that hold {@code SWAP_HAS_CACHE} on it to bypass the swap cache. */
+    /**
+     * For each slot, the number of faults that have <em>claimed</em> it. A fault that reads a slot without using the
+     * swap cache claims it by setting {@code SWAP_HAS_CACHE}.
+     */
     private int[] bypassClaims = new int[0];
 
     public RepCheck(Core k) {
@@ -100,6 +105,8 @@ public final class RepCheck {
         for (int i = 0; i < k.geometry.frames(); i++) {
             checkCached(Ids.pfn(i));
         }
+        // Memory for tags can be reserved on demand. Some of it must be marked as being reserved (anyClaimed) exactly
+        // while some fault is in the middle of such a reservation (anyReserving).
         if (k.storage.anyClaimed() != k.calls.anyReserving()) {
             throw new RepError("tag storage: " + (k.storage.anyClaimed() ? "is" : "is not") + " being reserved, and "
                     + (k.calls.anyReserving() ? "a" : "no") + " call is reserving it");
@@ -107,7 +114,7 @@ public final class RepCheck {
     }
 
     /**
-     * Checks the cached counters.
+     * Checks the totals that the address spaces, the swap map and the tag memory keep for speed.
      *
      * @throws RepError if a counter differs from a recount
      */
@@ -160,24 +167,29 @@ public final class RepCheck {
                     throw new RepError("mm " + mm + ": fork child does not exist");
                 }
             }
+            // A copy-on-write fault holds the old page (from) and its new copy (page).
             case COPYING -> {
                 countReference(k.calls.from(mm));
                 countReference(k.calls.page(mm));
             }
+            // A ptrace write of tags, a reservation of tag storage and the end of a swap-in each hold one page.
             case POKING, RESERVING, INSTALLING -> countReference(k.calls.page(mm));
+            // A swap fault holds a page once it has found the page in the swap cache, or has read it.
             case SWAPPING_IN -> {
                 @PfnNo int page = k.calls.page(mm);
                 if (page != Ids.NO_PFN) {
                     countReference(page);
                 }
                 if (k.calls.bypass(mm)) {
-                    // The fault has claimed one slot for each page of the folio.
+                    // The fault has claimed one slot for each page of the folio. k.calls has the slot of the faulting
+                    // page, so go back by that page's index in the folio.
                     int firstSlot = k.calls.slot(mm) - (page - k.frames.head(page));
                     for (int i = 0; i < k.frames.pages(page); i++) {
                         bypassClaims[firstSlot + i]++;
                     }
                 }
             }
+            // A THP collapse holds its new huge page.
             case COLLAPSING -> countReference(k.calls.page(mm));
             case NONE, ZAPPING, PROTECTING, MOVING -> {}
         }
@@ -195,9 +207,11 @@ public final class RepCheck {
         boolean isUnmapped = pte == PteCodec.NONE && !k.mms.isPmdMapped(mm, va) && !VmaFlags.mapped(vma);
         int off = k.mms.offset(mm, Ids.vpn(va));
         boolean hasOffset = off >= 0;
+        // A page of a shared VMA must have an offset within the file. Every other page must have none (-1).
         if (off >= k.geometry.offsets() || hasOffset != VmaFlags.shared(vma)) {
             throw new RepError("mm " + mm + ", va " + va + ": maps offset " + off + " of the file");
         }
+        // An address space that does not exist must have neither a PTE nor a VMA.
         String problem = k.mms.alive(mm) || isUnmapped
                 ? describeBadPte(pte)
                 : "something is mapped in an mm that does not exist";
@@ -216,9 +230,13 @@ public final class RepCheck {
         }
     }
 
-    /** Checks the pin at an address, if there is one, and counts it. */
+    /**
+     * Checks and counts the pin that was taken through this address, if there is one. An address without a pin must not
+     * have the two flags of a pin: that it is for writing, and that its page is still mapped here ({@code pinPlaced}).
+     */
     private void checkPin(int mm, int va) {
         @PfnNo int pfn = k.mms.pin(mm, Ids.vpn(va));
+        // The pinned frame must exist, and so must the address space that has pinned it.
         if (!isIndexOrNone(pfn, k.geometry.frames()) || (pfn != Ids.NO_PFN && !k.mms.alive(mm))) {
             throw new RepError("mm " + mm + ", va " + va + ": pin with an invalid PFN or mm");
         }
@@ -233,6 +251,7 @@ public final class RepCheck {
     /** Describes why the PTE is malformed or refers to something that does not exist, or returns an empty string. */
     private String describeBadPte(long pte) {
         String problem = PteCodec.malformed(pte);
+        // An empty PTE and a mapping of the zero page refer to no frame or slot, so nothing more needs a check.
         if (!problem.isEmpty() || pte == PteCodec.NONE || PteCodec.isZero(pte)) {
             return problem;
         }
@@ -248,6 +267,7 @@ public final class RepCheck {
         return exists ? "" : "the swap entry refers to a slot that does not exist";
     }
 
+    /** Describes why no migration entry may refer to this frame, or returns an empty string. */
     private String describeBadMigration(@PfnNo int pfn) {
         if (pfn >= k.geometry.frames()) {
             return "the migration entry refers to a frame that does not exist";
@@ -265,6 +285,7 @@ public final class RepCheck {
             throw new RepError("pfn " + pfn + ": is cached for a slot that does not exist");
         }
         @PfnNo int head = k.frames.head(pfn);
+        // The swap cache holds one reference for each page of the folio.
         int swapCacheRefs = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
         // Whoever holds the folio's lock also holds a reference.
         int expectedRefcount = references[head] + swapCacheRefs + (k.frames.locked(pfn) ? 1 : 0);
@@ -278,6 +299,7 @@ public final class RepCheck {
         if (k.frames.mapcount(pfn) != mappings[pfn]) {
             throw new RepError("pfn " + pfn + ": _mapcount is " + k.frames.mapcount(pfn) + ", PTEs " + mappings[pfn]);
         }
+        // A tail page must be in use, and must lie within the folio of its head page.
         if (head != pfn && (k.frames.isFree(pfn) || pfn >= head + k.frames.pages(head))) {
             throw new RepError("pfn " + pfn + ": is a free or out-of-range tail page of pfn " + head);
         }
@@ -300,6 +322,7 @@ public final class RepCheck {
         if (k.frames.inSwapCache(pfn) && k.frames.lazyFree(pfn)) {
             throw new RepError("pfn " + pfn + ": is lazily freed, but in the swap cache");
         }
+        // The lock records its holder: RECLAIM swaps out an anonymous folio, and PAGEOUT swaps out a shmem page.
         boolean underReclaim = k.frames.lock(pfn) == FolioLock.RECLAIM || k.frames.writeback(pfn);
         if (k.frames.lock(pfn) == FolioLock.PAGEOUT && !k.cache.holds(pfn)) {
             throw new RepError("pfn " + pfn + ": is under pageout, but not in the page cache");
@@ -322,6 +345,7 @@ public final class RepCheck {
                 && (k.frames.lock(pfn) != FolioLock.MIGRATION || k.frames.lock(to) != FolioLock.DESTINATION)) {
             throw new RepError("pfn " + pfn + ": migrates to pfn " + to + ", but not both are locked for it");
         }
+        // moved means that the destination has taken this folio's place.
         if (to == Ids.NO_PFN && k.frames.moved(pfn)) {
             throw new RepError("pfn " + pfn + ": migrated without a destination");
         }
@@ -349,6 +373,7 @@ public final class RepCheck {
                 && !k.frames.writeback(pfn)
                 && !k.frames.lazyFree(pfn)
                 && !k.frames.ksm(pfn)
+                // If memory for tags is reserved on demand, a free frame must have given its share back.
                 && !(k.storage.isDynamic() && k.frames.reserved(pfn));
     }
 
@@ -363,6 +388,7 @@ public final class RepCheck {
 
     /** Compares a slot's swap count with the first pass, and checks its flags and its page in the swap cache. */
     private void checkSlot(@SlotNo int slot) {
+        // The swap count cannot exceed MAX_COUNT.
         if (k.swap.count(slot) != Math.min(swapEntries[slot], SwapMap.MAX_COUNT)) {
             throw new RepError(
                     "slot " + slot + ": counts " + k.swap.count(slot) + ", swap entries " + swapEntries[slot]);
@@ -374,7 +400,8 @@ public final class RepCheck {
         if (cached != Ids.NO_PFN && k.frames.slot(cached) != slot) {
             throw new RepError("slot " + slot + ": caches pfn " + cached + ", which does not point back");
         }
-        // SWAP_HAS_CACHE is held by a page in the swap cache, by a fault that bypasses it, or by the swap slot cache.
+        // SWAP_HAS_CACHE has at most one owner: a page in the swap cache, a fault that has claimed the slot, or the
+        // swap slot cache. The last is not the swap cache: it is a list of freed slots that wait to be released.
         int cacheOwners = (cached == Ids.NO_PFN ? 0 : 1) + bypassClaims[slot] + (k.swap.inSlotCache(slot) ? 1 : 0);
         if (cacheOwners > 1) {
             throw new RepError("slot " + slot + ": SWAP_HAS_CACHE has several owners");
@@ -394,7 +421,9 @@ public final class RepCheck {
         }
     }
 
-    /** Whether the swap slot cache, which holds freed slots for a while, is enabled for the slot's device. */
+    /**
+     * Whether the swap slot cache may hold the slot: it is configured, the slot's device is on, and no swapoff runs.
+     */
     private boolean mayBeInSlotCache(@SlotNo int slot) {
         return k.tuning.slotCache()
                 && k.swap.deviceStateOf(slot) == SwapDeviceState.ON

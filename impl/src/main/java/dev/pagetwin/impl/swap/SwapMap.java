@@ -14,11 +14,23 @@ import java.util.Arrays;
  * The swap devices and their slots. Slots are numbered across all devices.
  *
  * <p>As in Linux, each slot has a {@code swap_map} byte with a 6-bit swap count and {@code SWAP_HAS_CACHE}, and is free
- * if that byte is 0. {@code SWAP_HAS_CACHE} has one of three owners: a page in the swap cache, a fault that bypasses
- * the swap cache, or the swap slot cache, in which freed slots wait to be released.
+ * if that byte is 0. The swap count is the number of swap entries that refer to the slot. {@code SWAP_HAS_CACHE} is set
+ * for one of three reasons:
+ *
+ * <ul>
+ *   <li>The <em>swap cache</em> has a page for the slot.
+ *   <li>A fault
+ * is reading the slot without using the swap cache. The fault has then <em>claimed</em> the slot.
+ *   <li>The slot is
+ * in the <em>swap slot cache</em>. Despite the similar name, that holds no pages: it is a list of slots that are no
+ * longer used, and that wait to be freed.
+ * </ul>
  */
 public final class SwapMap {
-    /** The maximum swap count. Allocating a swap count continuation always fails in this model. */
+    /**
+     * The maximum swap count ({@code SWAP_MAP_MAX}). Linux can count higher by allocating a continuation page, but this
+     * model behaves as if that allocation always failed.
+     */
     public static final int MAX_COUNT = 0x3e;
 
     private static final int COUNT_MASK = 0x3f;
@@ -28,15 +40,16 @@ public final class SwapMap {
     /** The {@code swap_map} byte of each slot. */
     private final byte[] map;
 
-    /** 1 for each slot that is in the swap slot cache. */
+    /** For each slot, 1 if it is in the swap slot cache and 0 if not. Bytes, so that a snapshot can copy the array. */
     private final byte[] inSlotCache;
 
-    /** The data on the device in each slot, 0 to 15. */
+    /** The data on the device in each slot. The model reduces the content of a page to one number from 0 to 15. */
     private final byte[] data;
 
     /** The swap cache: the page of each slot, or {@link Ids#NO_PFN}. */
     private final @PfnNo int[] cache;
 
+    /** The numbers of devices and slots, and the device to which each slot belongs. */
     private final Geometry geometry;
 
     /** The ordinal of each device's {@link SwapDeviceState}. */
@@ -108,7 +121,9 @@ public final class SwapMap {
         return slotCacheCounts[device] > 0;
     }
 
-    /** Writes a {@code swap_map} byte and updates the usage counter. */
+    /**
+     * Writes the slot's {@code swap_map} byte, and adjusts {@link #used} if the slot becomes free or stops being free.
+     */
     private void put(@SlotNo int slot, int value) {
         boolean wasFree = map[slot] == 0;
         boolean becomesFree = value == 0;
@@ -118,7 +133,7 @@ public final class SwapMap {
         }
     }
 
-    /** Builds the swap entry for a slot. */
+    /** Builds the swap entry, as a PTE value, for a slot. {@code exclusive} records {@code PageAnonExclusive}. */
     public long entry(@SlotNo int slot, boolean exclusive) {
         return PteCodec.swap(geometry.swapDeviceOf(slot), geometry.offsetOnDevice(slot), exclusive);
     }
@@ -189,8 +204,8 @@ public final class SwapMap {
     }
 
     /**
-     * Puts an unused slot in the swap slot cache. Its data can no longer be read, and is zeroed so that equivalent
-     * states compare equal.
+     * Puts an unused slot in the swap slot cache. Nobody can read the slot's data any more. The data is zeroed so that
+     * the checker does not treat two states as different just because of it.
      */
     public void setInSlotCache(@SlotNo int slot) {
         put(slot, HAS_CACHE);
@@ -212,12 +227,16 @@ public final class SwapMap {
         return cache[slot];
     }
 
+    /** Makes {@code pfn} the slot's page in the swap cache, and sets {@code SWAP_HAS_CACHE}. */
     public void insertCache(@SlotNo int slot, @PfnNo int pfn) {
         cache[slot] = pfn;
         setHasCache(slot);
     }
 
-    /** Takes the page out of the swap cache. */
+    /**
+     * Takes the page out of the swap cache, and clears {@code SWAP_HAS_CACHE}. If the swap cache has a different page
+     * for the slot, that page stays.
+     */
     public void deleteCache(@SlotNo int slot, @PfnNo int pfn) {
         if (cache[slot] == pfn) {
             cache[slot] = Ids.NO_PFN;
@@ -234,9 +253,13 @@ public final class SwapMap {
         data[slot] = (byte) value;
     }
 
-    // ---- bulk operations: for speed, they change many slots first, and update the per-device counters once
+    // ---- bulk operations
+    // For speed, a caller changes many slots with an "uncounted" method, which leaves the
+    // per-device counters alone. It then updates the counters once, with the matching "count" method.
 
-    /** Whether the swap count is 1 and {@code SWAP_HAS_CACHE} is clear. */
+    /**
+     * Whether a single swap entry is the slot's only user: the swap count is 1, and {@code SWAP_HAS_CACHE} is clear.
+     */
     public boolean isSole(@SlotNo int slot) {
         return map[slot] == 1;
     }
@@ -267,6 +290,7 @@ public final class SwapMap {
     /** Accounts for {@code count} calls of {@link #freeUncounted} on a swap device. */
     public void countFreed(int device, int count, boolean toSlotCache) {
         if (toSlotCache) {
+            // A slot in the swap slot cache is not free yet, so it still counts as used.
             slotCacheCounts[device] += count;
         } else {
             used[device] -= count;
@@ -275,6 +299,7 @@ public final class SwapMap {
 
     // ---- snapshots
 
+    /** Writes the state to a snapshot, from which {@link #load} restores it. The per-device counters are left out. */
     public void save(Snapshot.Writer out) {
         out.put(map);
         out.put(inSlotCache);
@@ -283,6 +308,7 @@ public final class SwapMap {
         out.put(deviceStates);
     }
 
+    /** Restores what {@link #save} has written, and recomputes the per-device counters. */
     public void load(Snapshot.Reader in) {
         in.get(map);
         in.get(inSlotCache);
@@ -305,12 +331,18 @@ public final class SwapMap {
 
     // ---- representation invariant
 
-    /** Describes an inconsistent slot counter, or returns an empty string. */
+    /**
+     * Recounts the slots. Describes a per-device counter that is wrong, or returns an empty string if all are right.
+     */
     public String miscounted() {
         String problem = miscounted(map, used, "are not free");
         return problem.isEmpty() ? miscounted(inSlotCache, slotCacheCounts, "are in the swap slot cache") : problem;
     }
 
+    /**
+     * Compares each device's entry of {@code counts} with the number of its slots whose entry in {@code bytes} is not
+     * 0. {@code label} says in the message what is being counted.
+     */
     private String miscounted(byte[] bytes, int[] counts, String label) {
         int[] counted = new int[counts.length];
         countNonZero(bytes, counted);

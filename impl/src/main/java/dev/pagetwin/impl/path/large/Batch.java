@@ -25,8 +25,19 @@ import dev.pagetwin.spec.id.VpnNo;
  * are {@code MADV_FREE} and its reclaim for a whole large folio. A step is rejected with {@code NOT_LARGE} if there is
  * no batch at its address.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>A <em>contpte block</em> is an aligned group of PTEs that arm64 marks with
+ * {@code PTE_CONT}, so that they share one TLB entry. Hardware may set the young or dirty bit in any PTE of the block.
+ * {@code k.mms.pte} therefore collects these bits from the whole block, while {@code k.mms.rawPte} reads just one PTE.
+ * {@code PteCodec.advance(pte, i)} is the PTE with its PFN increased by {@code i}.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class Batch extends KernelPath {
     /** A single PTE is no batch. */
@@ -50,9 +61,10 @@ public class Batch extends KernelPath {
      * {@code folio_pte_batch}: the number of PTEs from {@code va} to {@code last} that map consecutive pages of one
      * folio with equal attributes.
      *
-     * @param compareWriteBit whether the write bit counts ({@code FPB_RESPECT_WRITE})
+     * @param compareWriteBit whether the PTEs must also agree in their write bit ({@code FPB_RESPECT_WRITE})
      */
     public int batchLength(int mm, @VpnNo int va, @VpnNo int last, boolean compareWriteBit) {
+        // The caller has found no PTE to work on.
         if (va == Ids.NO_VPN) {
             return 0;
         }
@@ -79,6 +91,7 @@ public class Batch extends KernelPath {
         if (k.mms.isPmdMapped(mm, page)) {
             return false;
         }
+        // To ignore the write bit, clear it in both PTEs.
         boolean isExpected = compareWriteBit
                 ? matches(pte, expected)
                 : matches(PteCodec.wrprotect(pte), PteCodec.wrprotect(expected));
@@ -104,6 +117,7 @@ public class Batch extends KernelPath {
         @VpnNo int va = k.calls.va(mm);
         int child = k.calls.child(mm);
         long pte = k.mms.pte(mm, va);
+        // staysExclusive means that a page is exclusive and pinned. Fork cannot share such a page, and must copy it.
         if (!k.mms.isPmdMapped(mm, va) && PteCodec.isPresent(pte) && k.mapping.staysExclusive(PteCodec.pfn(pte))) {
             return ResultCode.rejected(Rejection.PINNED);
         }
@@ -120,6 +134,7 @@ public class Batch extends KernelPath {
         // The child's first PTE: read-only, young, and without PTE_CONT.
         long copy = PteCodec.mkYoung(PteCodec.withoutCont(PteCodec.wrprotect(pte)));
         for (int i = 0; i < length; i++) {
+            // Each of the child's PTEs holds a reference to the folio.
             k.frames.get(PteCodec.pfn(pte));
             fork.clearExclusive(Ids.pfn(PteCodec.pfn(pte) + i));
         }
@@ -130,6 +145,7 @@ public class Batch extends KernelPath {
         for (int i = 0; i < length; i++) {
             k.arch.copyPte(mm, child, Ids.vpn(va + i), PteCodec.advance(copy, i));
         }
+        // Advance the fork to the next PTE after the batch, or end it if none is left.
         fork.proceed(mm, child, va + length);
         return ResultCode.OK;
     }
@@ -157,8 +173,8 @@ public class Batch extends KernelPath {
     }
 
     /**
-     * Whether two PTEs have the same dirty bit ({@code FPB_RESPECT_DIRTY}). A batch of fork needs this, because all the
-     * child's PTEs are made from the first.
+     * Whether two PTEs have the same dirty bit ({@code FPB_RESPECT_DIRTY}). In a fork all PTEs of a batch must agree in
+     * this bit, because the child's PTEs are all derived from the first PTE.
      */
     protected boolean isAsDirty(long pte, long first) {
         return PteCodec.isDirty(pte) == PteCodec.isDirty(first);
@@ -174,6 +190,7 @@ public class Batch extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
+        // The first non-empty PTE in the range of the call, or NO_VPN.
         @VpnNo int va = k.mms.firstPopulated(mm, k.calls.va(mm), k.calls.last(mm));
         int length = batchLength(mm, va, k.calls.last(mm), /* compareWriteBit= */ false);
         if (length < MIN_BATCH) {
@@ -182,7 +199,7 @@ public class Batch extends KernelPath {
         long first = k.mms.pte(mm, va);
         for (int i = 0; i < length; i++) {
             k.arch.zapPte(mm, Ids.vpn(va + i), PteCodec.advance(first, i));
-            // Note that a page pinned at this address is no longer mapped here.
+            // If a page was pinned through this address, record that the address no longer maps it.
             k.mms.displacePin(mm, Ids.vpn(va + i));
         }
         // The result is the first PTE, with the young and dirty bits of the whole batch.
@@ -207,6 +224,8 @@ public class Batch extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
+        // The mremap moves the range at k.calls.va to k.calls.to. len is its old length, size is its new length, and
+        // next is the first PTE that has not moved yet.
         @VpnNo int from = k.calls.next(mm);
         int pagesToMove = Math.min(k.calls.len(mm), k.calls.size(mm));
         int length = batchLength(mm, from, Ids.vpn(k.calls.va(mm) + pagesToMove - 1), /* compareWriteBit= */ true);
@@ -220,6 +239,7 @@ public class Batch extends KernelPath {
             k.mms.displacePin(mm, Ids.vpn(from + i));
             k.arch.movePte(mm, Ids.vpn(from + i), Ids.vpn(to + i), PteCodec.advance(pte, i));
         }
+        // Advance the mremap to the next PTE after the batch, or end it if none is left.
         mremap.proceed(mm, from + length);
         return ResultCode.OK;
     }
@@ -240,6 +260,7 @@ public class Batch extends KernelPath {
         int length = batchLength(mm, va, k.calls.last(mm), /* compareWriteBit= */ true);
         // target is the new value of the first PTE.
         long target = length == 0 ? PteCodec.NONE : mprotect.changed(k.mms.pte(mm, va), vma);
+        // Count the leading PTEs that can be changed without first initialising the tags of their page.
         int readyPtes = 0;
         while (readyPtes < length && !mprotect.needsTagInit(PteCodec.advance(target, readyPtes))) {
             readyPtes++;
@@ -247,6 +268,7 @@ public class Batch extends KernelPath {
         if (readyPtes < MIN_BATCH) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
+        // modify_prot_start_ptes takes the old PTEs out, and returns the first with the young and dirty bits of all.
         long pte = k.mms.tables().modifyProtStart(mm, va, readyPtes);
         // Some pages may become writable and others not, so the batch is installed in parts.
         for (int i = 0; i < readyPtes; ) {
@@ -256,12 +278,16 @@ public class Batch extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** {@code commit_anon_folio_batch}: installs the leading PTEs with equal write permission. Returns their number. */
+    /**
+     * {@code commit_anon_folio_batch}: installs the new PTEs from {@code va}, at most {@code limit}, for as long as
+     * they differ from the first new PTE only in their PFN. Returns how many it has installed.
+     */
     private int commitPtes(int mm, @VpnNo int va, long oldPte, byte vma, int limit) {
         long pte = withNewProtection(oldPte, vma);
         int length = 0;
         while (length < limit
                 && withNewProtection(PteCodec.advance(oldPte, length), vma) == PteCodec.advance(pte, length)) {
+            // Call the set_pte_at hook for the page.
             k.mapping.syncTags(mm, Ids.vpn(va + length), PteCodec.advance(pte, length));
             length++;
         }
@@ -288,8 +314,9 @@ public class Batch extends KernelPath {
 
     /**
      * {@code madvise_free_pte_range} for a whole large folio, and {@code madvise_free_huge_pmd}: makes the folio clean
-     * and lazyfree. Succeeds without any effect if another process needs the content, if the folio cannot leave the
-     * swap cache, or if its lock is needed and taken.
+     * and lazyfree. Reclaim may discard a lazyfree folio instead of swapping it out. The step succeeds without any
+     * effect in three cases: another process needs the content, the folio cannot leave the swap cache, or the step
+     * needs the folio lock and another thread holds it.
      */
     public long free(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
@@ -306,8 +333,10 @@ public class Batch extends KernelPath {
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         boolean cached = k.frames.inSwapCache(pfn);
+        // Linux locks the folio only to remove it from the swap cache or to clear its dirty flag.
         boolean needsLock = cached || k.frames.dirty(pfn);
         boolean staysInSwapCache = cached && !k.release.canFreeSwap(pfn);
+        // Either this is the folio's only mapping, or a discard would lose nothing that the other processes need.
         boolean mayDiscard = k.frames.folioMapcount(pfn) == length || lazyFree.sparesOtherProcesses(mm, pfn);
         boolean trylockFails = needsLock && k.frames.locked(pfn);
         if (mayDiscard && !staysInSwapCache && !trylockFails) {
@@ -329,7 +358,7 @@ public class Batch extends KernelPath {
      * {@code folio_unmap_pte_batch} and {@code unmap_huge_pmd_locked}: reclaim unmaps a whole lazyfree folio without
      * writing it to swap. Fails with EBUSY if the folio is dirty again or has an extra reference.
      *
-     * @param busy whether there is a transient extra reference
+     * @param busy whether to act as if another thread held a brief extra reference to the folio
      */
     public long discard(int mm, @VpnNo int va, boolean busy) {
         Rejection rejection = lazyFree.canDiscard(mm, va);
@@ -343,7 +372,8 @@ public class Batch extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         int dirtyPtes = 0;
         for (int i = 0; i < length; i++) {
-            // Read each PTE only once, since another CPU may dirty it between two reads.
+            // Pass each PTE's dirty bit on to the folio, and count the dirty PTEs. Read each PTE only once, since
+            // another CPU may dirty it between two reads.
             long word = k.mms.rawPte(mm, Ids.vpn(va + i));
             k.release.keepDirty(word, pfn);
             dirtyPtes += PteCodec.isDirty(word) ? 1 : 0;
@@ -351,8 +381,9 @@ public class Batch extends KernelPath {
         // k.pmd.mappings counts the references that mappings hold: one for each PTE or PMD.
         boolean hasExtraReference = busy || k.frames.refcount(pfn) != k.pmd.mappings(pfn);
         if (hasExtraReference || k.frames.dirty(pfn)) {
+            // The folio is kept. If only some of its PTEs are dirty, the attempt leaves a trace:
             if (!k.mms.isPmdMapped(mm, va) && dirtyPtes > 0 && dirtyPtes < length) {
-                // Linux clears the batch before it tests the dirty bits, and then restores every PTE as dirty.
+                // Linux has cleared the batch before its test, and now restores every PTE as dirty.
                 k.mms.tables().setAll(mm, va, k.mms.tables().getAndClearAll(mm, va, length), length);
             }
             k.frames.setLazyFree(pfn, false);
@@ -363,7 +394,7 @@ public class Batch extends KernelPath {
         }
         long cleared = k.mms.tables().getAndClearAll(mm, va, length);
         if (PteCodec.isDirty(cleared)) {
-            // Another CPU has stored to the folio since the test above.
+            // Another CPU has stored to the folio since the test above. Put the PTEs back and keep the folio.
             k.mms.tables().setAll(mm, va, cleared, length);
             return lazyFree.keepRedirtied(pfn);
         }

@@ -23,8 +23,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>With <em>swap cache bypass</em> the folio never enters the swap cache. The fault only sets {@code SWAP_HAS_CACHE}
  * on the slots, which <em>claims</em> them, so that nobody else reads or frees them.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class LargeSwapIn extends KernelPath {
     /** The ordinary swap-in path, for one page. */
@@ -38,9 +44,14 @@ public class LargeSwapIn extends KernelPath {
     // ---- read
 
     /**
-     * {@code swap_cache_alloc_folio}, or {@code alloc_swap_folio}: reads the aligned range around the faulting slot.
+     * {@code swap_cache_alloc_folio}, or {@code alloc_swap_folio} for a bypass: allocates a folio, and reads into it
+     * the aligned group of {@code 1 << order} slots that contains the faulting slot.
+     *
+     * @param pfn the first frame of the new folio
+     * @param bypass whether to claim the slots instead of adding the folio to the swap cache
      */
     public long read(int mm, @PfnNo int pfn, int order, boolean bypass) {
+        // There must be a swap fault in progress that has not found a page in the swap cache.
         Rejection rejection = swapIn.needsPage(mm);
         if (rejection == null) {
             rejection = rangeGuard(mm, order);
@@ -65,6 +76,8 @@ public class LargeSwapIn extends KernelPath {
         }
         for (int i = 0; i < 1 << order; i++) {
             k.frames.setData(Ids.pfn(pfn + i), k.swap.data(Ids.slot(first + i)));
+            // Tell the arch hooks that the slot was read and, without bypass, which page of the swap cache has its
+            // data.
             k.arch.swapSlotRead(Ids.slot(first + i));
             if (!bypass) {
                 k.arch.swapCacheRead(Ids.slot(first + i), Ids.pfn(pfn + i));
@@ -91,6 +104,7 @@ public class LargeSwapIn extends KernelPath {
         if (VmaFlags.shared(vma)) {
             return Rejection.FILE_BACKED;
         }
+        // The address at which the folio's first page would be mapped. It is negative if the folio does not fit.
         int first = va - indexInFolio(k.calls.slot(mm), order);
         if (first < 0 || !Geometry.aligned(first, order, k.geometry.vas())) {
             return Rejection.NOT_ALIGNED;
@@ -108,10 +122,12 @@ public class LargeSwapIn extends KernelPath {
         @SlotNo int slot = k.calls.slot(mm);
         int first = slot - indexInFolio(slot, order);
         for (int i = 0; i < 1 << order; i++) {
+            // The group reaches beyond the last slot that exists.
             if (first + i >= k.geometry.slots()) {
                 return Rejection.SLOT_UNUSED;
             }
-            // The model has no large shmem folios, so a shmem slot must not become part of a large folio.
+            // The slot belongs to the shmem file. The model has no large shmem folios, so the slot must not get a large
+            // folio in the swap cache, where the file would find it. With bypass the file never sees the folio.
             if (!bypass && k.cache.holdsSlot(Ids.slot(first + i))) {
                 return Rejection.FILE_BACKED;
             }
@@ -138,7 +154,8 @@ public class LargeSwapIn extends KernelPath {
     }
 
     /**
-     * Ends the fault in one of four ways, which the comments below name.
+     * Ends the fault. If nothing has changed since the read, maps the whole folio. Otherwise either maps just the
+     * faulting page, or gives the folio up and fails with EAGAIN.
      *
      * @param writable whether an exclusive page gets a writable PTE
      */
@@ -154,6 +171,7 @@ public class LargeSwapIn extends KernelPath {
         @PfnNo int head = k.frames.head(pfn);
         int pages = k.frames.pages(pfn);
         int indexInFolio = pfn - head;
+        // A folio in the swap cache may have been removed from it meanwhile. A folio that bypassed it cannot change.
         boolean folioHoldsSlot = bypass || k.frames.slot(pfn) == slot;
         if (folioHoldsSlot && ptesSame(mm, va - indexInFolio, slot - indexInFolio, pages)) {
             // Nothing has changed: map the whole folio.
@@ -162,14 +180,16 @@ public class LargeSwapIn extends KernelPath {
             return ResultCode.OK;
         }
         if (bypass) {
-            // Nobody else can find the folio: free it, and let the fault start again.
+            // Some PTE has changed. The folio is not in the swap cache, so no later fault could find the rest of it.
+            // Free the folio, and let the fault start again.
             k.calls.end(mm);
             k.release.put(pfn);
             unclaim(Ids.slot(slot - indexInFolio), pages);
             return ResultCode.failed(Errno.EAGAIN);
         }
         if (!folioHoldsSlot || !swapIn.pteSame(mm, va, slot) || inUse(pfn)) {
-            // The ordinary path maps only the faulting page, or fails if that has changed too.
+            // Leave the fault to the ordinary path. That fails with EAGAIN if the folio has lost the slot or the
+            // faulting PTE has changed. Otherwise the folio is in use and must stay, so it maps the faulting page.
             return swapIn.finishFault(mm, writable);
         }
         // The folio is unused and cannot be mapped whole: drop it, and let the fault start again.
@@ -179,6 +199,7 @@ public class LargeSwapIn extends KernelPath {
         return ResultCode.failed(Errno.EAGAIN);
     }
 
+    /** Requires a swap fault in a private VMA that holds an unlocked large folio. */
     private @Nullable Rejection mapGuard(int mm) {
         Rejection rejection = swapIn.canMap(mm);
         if (rejection != null) {
@@ -190,7 +211,8 @@ public class LargeSwapIn extends KernelPath {
         }
         @PfnNo int head = k.frames.head(pfn);
         for (int i = 0; i < k.frames.pages(pfn); i++) {
-            // The fault must wait while another task initialises the tags of one of the pages.
+            // swappedIn builds the PTE that would map the page. The fault must wait if that PTE would give access to
+            // tags that another task is still initialising.
             if (k.mapping.waitsForTags(k.mapping.swappedIn(mm, k.calls.va(mm), Ids.pfn(head + i)))) {
                 return Rejection.TAGS_LOCKED;
             }
@@ -199,8 +221,9 @@ public class LargeSwapIn extends KernelPath {
     }
 
     /**
-     * Whether the PTEs from {@code first} are still swap entries of one VMA, for consecutive slots from {@code slot}
-     * and with equal exclusive bits ({@code can_swapin_thp}).
+     * {@code can_swapin_thp}: whether the {@code pages} PTEs from the address {@code first} can be replaced together.
+     * They must lie in one VMA, be swap entries for consecutive slots from {@code slot}, and agree in their exclusive
+     * bit. {@code first} may lie outside the address space, and the result is then false.
      */
     protected boolean ptesSame(int mm, int first, int slot, int pages) {
         if (first < 0 || first + pages > k.geometry.vas()) {
@@ -224,8 +247,8 @@ public class LargeSwapIn extends KernelPath {
     }
 
     /**
-     * Maps the folio, restoring tags before {@code swap_free} can drop them. The first mapping inherits the fault's
-     * reference.
+     * Maps every page of the folio. Restores the tags before it drops the swap counts, because freeing a slot also
+     * frees its saved tags. {@code va} and {@code slot} belong to the folio's first page.
      */
     private void mapFolio(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int head, boolean bypass, boolean writable) {
         int pages = k.frames.pages(head);
@@ -234,10 +257,13 @@ public class LargeSwapIn extends KernelPath {
         for (int i = 0; i < pages; i++) {
             @PfnNo int pfn = Ids.pfn(head + i);
             @VpnNo int at = Ids.vpn(va + i);
+            // Each PTE needs a reference. The first PTE takes over the reference that the fault holds.
             if (i > 0) {
                 k.frames.get(pfn);
             }
+            // An architecture restores tags either for the folio, in restore() above, or for each PTE, in this hook.
             k.arch.restoreOne(mm, at, k.mapping.swappedIn(mm, at, pfn), Ids.slot(slot + i), pfn);
+            // Set PageAnonExclusive again if the folio is exclusive.
             k.mapping.prepareRemap(pfn, exclusive);
             swapIn.install(mm, at, Ids.slot(slot + i), pfn, writable);
             k.release.swapFree(Ids.slot(slot + i));

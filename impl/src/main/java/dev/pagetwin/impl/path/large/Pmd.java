@@ -16,17 +16,23 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code mm/huge_memory.c}: transparent huge pages (THP) that are mapped by a PMD. A THP has the highest folio order of
- * the geometry.
+ * {@code mm/huge_memory.c}: transparent huge pages (THP) that are mapped by a PMD. A THP has the highest folio order
+ * that the model is configured for, {@code k.geometry.order()}.
  *
  * <p>The model has no PMD level. It stores a PMD mapping as one PTE value for each page, and marks the range as
  * PMD-mapped. The mapping adds 1 to the mapcount of each page, but holds only one reference to the folio.
  *
- * <p>The steps are {@link #fault}, {@link #split}, {@link #unmap}, {@link #remap} and {@link #reuse}. The methods of
- * {@link PmdMappings} serve zap, fork, mprotect and mremap when they meet a PMD.
+ * <p>The steps are {@link #fault}, {@link #split}, {@link #unmap}, {@link #remap} and {@link #reuse}. The methods
+ * marked {@code @Override} are no steps: zap, fork, mprotect and mremap call them when they meet a PMD.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class Pmd extends KernelPath implements PmdMappings {
     public Pmd(Core k) {
@@ -42,20 +48,31 @@ public class Pmd extends KernelPath implements PmdMappings {
         return isPmdStart ? null : Rejection.NOT_PMD_MAPPED;
     }
 
+    /** The number of pages in a THP. */
     private int pmdPages() {
         return 1 << k.geometry.order();
     }
 
-    /** {@code set_pmd_at}: synchronises each page's tags, then installs the PMD. */
+    /**
+     * {@code set_pmd_at}: lets the arch hooks initialise the tags of each page, then installs the PMD.
+     *
+     * @param pte the value for the first page
+     */
     protected void setPmd(int mm, @VpnNo int va, int pages, long pte) {
+        // If the PMD is tagged but the folio has no memory for its tags yet, the entry is made inaccessible.
         long entry = k.mapping.withStorageCheck(pte);
         for (int i = 0; i < pages; i++) {
+            // advance(entry, i) is the entry with its PFN increased by i.
             syncTags(mm, Ids.vpn(va + i), PteCodec.advance(entry, i), i);
         }
         k.mms.setPmd(mm, va, entry);
     }
 
-    /** Calls the {@code set_pte_at} hook for the page at {@code index} in the THP. */
+    /**
+     * Calls the {@code set_pte_at} hook for one page of the THP.
+     *
+     * @param index the page's position in the THP, for the use of subclasses
+     */
     protected void syncTags(int mm, @VpnNo int va, long pte, int index) {
         k.mapping.syncTags(mm, va, pte);
     }
@@ -83,9 +100,15 @@ public class Pmd extends KernelPath implements PmdMappings {
 
     // ---- fault
 
-    /** {@code do_huge_pmd_anonymous_page}: PMD-maps a zeroed THP, which initialises its tags. Can fail with ENOMEM. */
+    /**
+     * {@code do_huge_pmd_anonymous_page}: allocates a zeroed THP and maps it with a PMD. The tags are initialised when
+     * the PMD is installed, not by the allocator.
+     *
+     * @param pfn the first frame of the THP, or {@link Ids#NO_PFN} to make the allocation fail with ENOMEM
+     */
     public long fault(int mm, @VpnNo int va, @PfnNo int pfn) {
         int order = k.geometry.order();
+        // The model is configured without large folios.
         if (order == 0) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
@@ -117,7 +140,8 @@ public class Pmd extends KernelPath implements PmdMappings {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        // A pinned page must stay exclusive, so it cannot get a migration entry.
+        // staysExclusive means that the page is exclusive and pinned. A pinned page must stay mapped, so its PMD is
+        // split into present PTEs even with freeze.
         if (freeze && !k.mapping.staysExclusive(PteCodec.pfn(k.mms.pte(mm, va)))) {
             installMigrationEntry(mm, va);
         }
@@ -125,6 +149,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         return ResultCode.OK;
     }
 
+    /** {@code __split_huge_pmd_locked}: replaces the PMD around {@code va} with one PTE for each page. */
     @Override
     public void splitPmd(int mm, @VpnNo int va) {
         @VpnNo int first = k.mms.pmdStart(va);
@@ -132,11 +157,13 @@ public class Pmd extends KernelPath implements PmdMappings {
         long pte = k.mms.pte(mm, first);
         k.mms.clearPmd(mm, first);
         if (PteCodec.isPresent(pte)) {
+            // If the PMD is dirty, mark the folio dirty.
             k.release.keepDirty(pte, PteCodec.pfn(pte));
             // The PMD held one reference, and each PTE now needs its own.
             getMappings(PteCodec.pfn(pte), pages - 1);
         }
         for (int i = 0; i < pages; i++) {
+            // ofPmd(pte, i) is the PTE, or the migration entry, for page i of the PMD.
             k.mms.setPte(mm, Ids.vpn(first + i), pteAfterSplit(PteCodec.ofPmd(pte, i), i));
         }
     }
@@ -148,11 +175,15 @@ public class Pmd extends KernelPath implements PmdMappings {
         }
     }
 
-    /** The PTE of the page at {@code index} after a split. It inherits the PMD's attributes. */
+    /**
+     * The PTE to install for the page at {@code index} after a split: {@code pte} unchanged, so that it has the PMD's
+     * attributes. Only a subclass with a bug returns something else.
+     */
     protected long pteAfterSplit(long pte, int index) {
         return pte;
     }
 
+    /** Splits a PMD mapping that lies partly inside and partly outside the range from {@code first} to {@code last}. */
     @Override
     public void splitAcross(int mm, @VpnNo int first, @VpnNo int last) {
         if (k.mms.isPmdMapped(mm, first) && !pmdLiesWithin(first, first, last)) {
@@ -163,6 +194,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         }
     }
 
+    /** Splits the PMD mapping at either end of a range whose VMA flags have changed, if it now spans two VMAs. */
     @Override
     public void splitAtVmaBoundary(int mm, @VpnNo int first, @VpnNo int last) {
         splitAtVmaBoundary(mm, first);
@@ -185,18 +217,20 @@ public class Pmd extends KernelPath implements PmdMappings {
 
     // ---- whole-PMD helpers
 
+    /** {@code zap_huge_pmd}: clears the PMD mapping or PMD migration entry that begins at {@code va}. */
     @Override
     public void zap(int mm, @VpnNo int va) {
         int pages = k.mms.pages(mm, va);
         long pte = k.mms.pte(mm, va);
         for (int i = 0; i < pages; i++) {
             k.arch.zapPte(mm, Ids.vpn(va + i), k.mms.pte(mm, Ids.vpn(va + i)));
-            // Note that a page pinned at this address is no longer mapped here.
+            // If a page was pinned through this address, record that the address no longer maps it.
             k.mms.displacePin(mm, Ids.vpn(va + i));
         }
         k.mms.clearPmd(mm, va);
         if (PteCodec.isPresent(pte)) {
             removeRmap(PteCodec.pfn(pte), pages);
+            // If that was the last mapping, the folio leaves the swap cache if it can.
             k.release.freeSwapCache(PteCodec.pfn(pte));
             k.release.put(PteCodec.pfn(pte));
         } else if (PteCodec.isMigration(pte)) {
@@ -207,16 +241,19 @@ public class Pmd extends KernelPath implements PmdMappings {
     /** Does nothing: a migration entry holds no reference. */
     protected void zapMigration(@PfnNo int pfn) {}
 
+    /** {@code change_huge_pmd}: installs the value {@code pte} that mprotect has computed for a present PMD. */
     @Override
     public void change(int mm, @VpnNo int va, long pte) {
         setPmd(mm, va, k.mms.pages(mm, va), pte);
     }
 
+    /** Makes the PMD old and clean, for {@code MADV_FREE}. */
     @Override
     public void clearYoungDirty(int mm, @VpnNo int va) {
         k.mms.setPmd(mm, va, PteCodec.mkOld(PteCodec.clean(k.mms.pte(mm, va))));
     }
 
+    /** {@code move_huge_pmd}: moves a PMD mapping or PMD migration entry for mremap. */
     @Override
     public void move(int mm, @VpnNo int from, @VpnNo int to) {
         int pages = k.mms.pages(mm, from);
@@ -224,16 +261,21 @@ public class Pmd extends KernelPath implements PmdMappings {
         clearOld(mm, from);
         k.mms.setPmd(mm, to, pmd);
         for (int i = 0; i < pages; i++) {
+            // If a page was pinned through the old address, record that this address no longer maps it.
             k.mms.displacePin(mm, Ids.vpn(from + i));
             k.arch.movePte(mm, Ids.vpn(from + i), Ids.vpn(to + i), PteCodec.ofPmd(pmd, i));
         }
     }
 
-    /** {@code pmdp_huge_get_and_clear} at the source address. */
+    /** {@code pmdp_huge_get_and_clear}: clears the PMD at the address that it is moved from. */
     protected void clearOld(int mm, @VpnNo int from) {
         k.mms.clearPmd(mm, from);
     }
 
+    /**
+     * {@code copy_huge_pmd}: shares the PMD with the child of a fork, copy-on-write. Returns false if the folio is
+     * pinned. The PMD is then split instead, and the caller must copy its PTEs.
+     */
     @Override
     public boolean copy(int mm, int child, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);
@@ -268,7 +310,7 @@ public class Pmd extends KernelPath implements PmdMappings {
 
     // ---- migration
 
-    /** Requires a present PMD whose folio migration has isolated. */
+    /** Requires a present PMD whose folio is <em>isolated</em>: migration holds the folio's lock and a reference. */
     private @Nullable Rejection requireIsolated(int mm, @VpnNo int va) {
         Rejection rejection = requirePmdStart(mm, va);
         if (rejection != null) {
@@ -290,6 +332,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
+        // The folio is exclusive and pinned.
         if (k.mapping.staysExclusive(PteCodec.pfn(k.mms.pte(mm, va)))) {
             return ResultCode.failed(Errno.EBUSY);
         }
@@ -357,6 +400,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         if (k.frames.migrationTo(pfn) != Ids.NO_PFN && !k.frames.moved(pfn)) {
             return Rejection.NOT_MOVED;
         }
+        // The step must wait if the new PMD would give access to tags that another thread is still initialising.
         boolean waits = k.mapping.waitsForTags(remapped(entry, migrationTarget(pfn), k.mms.vma(mm, va)));
         return waits ? Rejection.TAGS_LOCKED : null;
     }
@@ -372,17 +416,22 @@ public class Pmd extends KernelPath implements PmdMappings {
         return PteCodec.present(pfn, prot, VmaFlags.mte(vma), PteCodec.migrationDirty(entry));
     }
 
+    /** The number of references that the folio's mappings hold: one for each PTE and one for each PMD. */
     @Override
     public int mappings(@PfnNo int pfn) {
         int tailPages = k.frames.pages(pfn) - 1;
         int mapped = k.frames.folioMapcount(pfn);
-        // A PMD is counted in the mapcount of every page, but holds only one reference.
+        // mapped is the sum of the mapcounts of all pages, so it counts each PMD once for every page. Subtract the tail
+        // pages of each PMD, so that the PMD counts once.
         return tailPages == 0 ? mapped : mapped - tailPages * k.mms.pmdMappingsOf(k.frames.head(pfn));
     }
 
     // ---- reuse
 
-    /** {@code do_huge_pmd_wp_page}: makes the PMD writable for the folio's sole owner. */
+    /**
+     * {@code do_huge_pmd_wp_page}: a write fault on a read-only PMD makes it writable without a copy, because no other
+     * process uses the folio.
+     */
     public long reuse(int mm, @VpnNo int va) {
         Rejection rejection = reuseGuard(mm, va);
         if (rejection != null) {
@@ -390,6 +439,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
+        // A folio that is not exclusive yet becomes so only if the swap cache gives up its references.
         if (!k.frames.anonExclusive(pfn) && k.frames.inSwapCache(pfn)) {
             k.release.freeSwap(pfn);
         }
@@ -398,6 +448,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         return ResultCode.OK;
     }
 
+    /** Requires a read-only PMD in a writable VMA, whose folio is exclusive or has no other user. */
     private @Nullable Rejection reuseGuard(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginFault(mm, va);
         if (rejection != null) {
@@ -421,7 +472,10 @@ public class Pmd extends KernelPath implements PmdMappings {
         return k.frames.anonExclusive(pfn) || hasSingleOwner(pfn) ? null : Rejection.SHARED;
     }
 
-    /** Whether the PMD mapping is the only reference, apart from removable swap cache references. */
+    /**
+     * Whether the PMD holds the only reference to the folio. References of the swap cache are ignored if the folio can
+     * be removed from the swap cache now.
+     */
     protected boolean hasSingleOwner(@PfnNo int pfn) {
         boolean cached = k.frames.inSwapCache(pfn);
         int swapCacheReferences = cached ? pmdPages() : 0;

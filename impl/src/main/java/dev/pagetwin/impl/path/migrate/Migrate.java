@@ -31,9 +31,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #finish} unlocks both folios.
  * </ol>
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.cache} is the page cache of the shmem file. A method that
- * returns a {@code Rejection} returns null if its preconditions hold. Small protected methods exist so that a seeded
- * bug can override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number. {@code k.cache} is the page cache of the model's one
+ * shmem file.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class Migrate extends KernelPath {
     public Migrate(Core k) {
@@ -62,7 +68,9 @@ public class Migrate extends KernelPath {
         return k.frames.migrationTo(pfn) != Ids.NO_PFN && !k.frames.moved(pfn);
     }
 
-    /** How many references the page cache and the swap cache hold. */
+    /**
+     * How many references to the folio the page cache and the swap cache hold. The swap cache holds one for each page.
+     */
     private int cacheReferences(@PfnNo int pfn) {
         int swapCacheReferences = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
         int pageCacheReferences = k.cache.holds(pfn) ? 1 : 0;
@@ -71,7 +79,10 @@ public class Migrate extends KernelPath {
 
     // ---- isolation
 
-    /** {@code isolate_folio_to_list}: isolates a folio that is mapped, or in the page cache or swap cache. */
+    /**
+     * {@code isolate_folio_to_list}: isolates the folio of {@code page}, which means that migration takes a reference
+     * and the folio lock.
+     */
     public long isolate(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
         Rejection rejection = isolateGuard(pfn);
@@ -83,6 +94,7 @@ public class Migrate extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Requires an unlocked folio that is not under writeback, and that is mapped or in one of the two caches. */
     private @Nullable Rejection isolateGuard(@PfnNo int pfn) {
         if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
@@ -113,7 +125,8 @@ public class Migrate extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        // The arch hook may allocate memory to save the tags. No failure is injected here.
+        // migrateOne is the hook arch_unmap_one, which may save the page's tags. It may allocate memory only between
+        // beginAllocations and endAllocations. NEVER means that none of these allocations is made to fail.
         k.tagAccess.beginAllocations(FailNth.NEVER);
         boolean saved = k.arch.migrateOne(mm, va, pte, pfn);
         k.tagAccess.endAllocations();
@@ -122,7 +135,8 @@ public class Migrate extends KernelPath {
         }
         boolean exclusive = k.frames.anonExclusive(pfn);
         if (!tryShare(pfn)) {
-            // The page is pinned. Put the PTE back, and let the arch hooks undo their part.
+            // The page is pinned, so it stays mapped. Linux has cleared the PTE by now and puts it back, and
+            // clearAndRestore has the side effects of that. The hook remapOne undoes migrateOne.
             k.mapping.clearAndRestore(mm, va);
             k.arch.remapOne(mm, va, pte, pfn);
             return ResultCode.failed(Errno.EBUSY);
@@ -141,8 +155,8 @@ public class Migrate extends KernelPath {
     }
 
     /**
-     * {@code page_try_share_anon_rmap}. Clears {@code PageAnonExclusive}, or returns false if the page is pinned.
-     * Called last because it cannot be undone.
+     * {@code page_try_share_anon_rmap}: clears {@code PageAnonExclusive}, or returns false if the page is exclusive and
+     * pinned. {@link #unmap} tries this after everything else that can fail, because it cannot be undone.
      */
     protected boolean tryShare(@PfnNo int pfn) {
         return k.mapping.tryShare(pfn);
@@ -164,8 +178,10 @@ public class Migrate extends KernelPath {
     // ---- copy
 
     /**
-     * {@code folio_mc_copy}: copies the folio to the frames from {@code to}, which it allocates unless they are the
-     * destination already. Fails with ENOMEM if {@code to} is {@link Ids#NO_PFN}.
+     * {@code folio_mc_copy}: copies the folio to the destination. Allocates the destination first, unless the folio has
+     * one already.
+     *
+     * @param to the first frame of the destination, or {@link Ids#NO_PFN} to make the allocation fail with ENOMEM
      */
     public long copy(@PfnNo int page, @PfnNo int to) {
         @PfnNo int pfn = k.frames.head(page);
@@ -190,9 +206,11 @@ public class Migrate extends KernelPath {
         k.pages.alloc(to, k.frames.order(pfn), /* zero= */ false, needsTaggableDestination(pfn));
         k.frames.setLock(to, FolioLock.DESTINATION);
         k.frames.setMigrationTo(pfn, to, /* moved= */ false);
+        // Until copy() clears this mark, k.frames.awaitsCopy is true for the source.
         k.frames.setEmpty(to, true);
     }
 
+    /** Requires an isolated folio that is fully unmapped and not moved yet, and a usable destination {@code to}. */
     private @Nullable Rejection copyGuard(@PfnNo int pfn, @PfnNo int to) {
         Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
@@ -204,19 +222,22 @@ public class Migrate extends KernelPath {
         if (k.frames.folioMapcount(pfn) > 0) {
             return Rejection.STILL_MAPPED;
         }
-        // A pinned shmem page can be unmapped, unlike a private page. A device's store after the copy would be lost.
+        // A pin stops unmap() only for a private page, so a shmem page may still be pinned here. It must not be copied,
+        // because a store by the pinning device after the copy would be lost.
         if (k.cache.holds(pfn) && k.frames.pincount(pfn) > 0) {
             return Rejection.PINNED;
         }
         if (hasUncommittedDestination(pfn)) {
+            // The folio may be copied to the destination that it has, but it cannot get a second destination.
             return k.frames.migrationTo(pfn) == to ? null : Rejection.COPIED;
         }
         return k.guards.canAllocate(to, k.frames.order(pfn), needsTaggableDestination(pfn));
     }
 
     /**
-     * Whether the destination must support tags, given the folio's state and the VMAs of its PTEs and migration
-     * entries.
+     * Whether the destination must be frames that can hold tags. The folio's own state may require that, which
+     * {@code k.storage} decides. With <em>dynamic</em> tag storage, where only some frames can get memory for their
+     * tags, a {@code VM_MTE} VMA that uses the folio requires it too.
      */
     protected boolean needsTaggableDestination(@PfnNo int pfn) {
         return k.storage.needsTaggableDestination(pfn) || (k.storage.isDynamic() && inTaggedVma(pfn));
@@ -261,7 +282,7 @@ public class Migrate extends KernelPath {
     /**
      * {@code folio_migrate_mapping}: replaces the folio with its copy. Fails with EAGAIN on an extra reference.
      *
-     * @param busy whether there is a transient extra reference
+     * @param busy whether to act as if another thread held a brief extra reference to the folio
      */
     public long move(@PfnNo int page, boolean busy) {
         @PfnNo int pfn = k.frames.head(page);
@@ -269,6 +290,7 @@ public class Migrate extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
+        // The destination is allocated, but nothing was copied to it yet.
         if (k.frames.awaitsCopy(pfn)) {
             return ResultCode.rejected(Rejection.NOT_COPIED);
         }
@@ -277,6 +299,7 @@ public class Migrate extends KernelPath {
         }
         @PfnNo int to = k.frames.migrationTo(pfn);
         moveDirty(to, pfn);
+        // The destination inherits the marks of MADV_FREE and of KSM.
         k.frames.setLazyFree(to, k.frames.lazyFree(pfn));
         k.frames.setKsm(to, k.frames.ksm(pfn));
         if (k.frames.inSwapCache(pfn)) {
@@ -300,7 +323,10 @@ public class Migrate extends KernelPath {
         k.frames.setDirty(from, false);
     }
 
-    /** Transfers the swap cache slots and references to the destination. */
+    /**
+     * Puts the destination in the swap cache at the source's slots, and drops the swap cache's references to the
+     * source, one for each page.
+     */
     protected void moveSlot(@PfnNo int to, @PfnNo int from, @SlotNo int slot) {
         k.release.addToSwapCache(to, slot);
         k.frames.setSlot(from, Ids.NO_SLOT);
@@ -350,7 +376,7 @@ public class Migrate extends KernelPath {
         long entry = k.mms.pte(mm, va);
         @PfnNo int pfn = migrationTarget(PteCodec.migrationPfn(entry));
         k.frames.get(pfn);
-        // A shmem page is never exclusive.
+        // Set PageAnonExclusive again if the entry has recorded it. A shmem page is never exclusive.
         k.mapping.prepareRemap(pfn, exclusive(entry) && !k.cache.holds(pfn));
         k.mapping.map(mm, va, remapped(entry, pfn, k.mms.vma(mm, va)));
         return ResultCode.OK;
@@ -376,6 +402,7 @@ public class Migrate extends KernelPath {
         if (hasUncommittedDestination(pfn)) {
             return Rejection.NOT_MOVED;
         }
+        // The step must wait if the new PTE would give access to tags that another thread is still initialising.
         boolean waits = k.mapping.waitsForTags(remapped(entry, migrationTarget(pfn), vma));
         return waits ? Rejection.TAGS_LOCKED : null;
     }
@@ -385,7 +412,10 @@ public class Migrate extends KernelPath {
         return k.frames.moved(pfn) ? k.frames.migrationTo(pfn) : pfn;
     }
 
-    /** The PTE to install: with the VMA's protection, and writable only if the migration entry was. */
+    /**
+     * The PTE that replaces the migration entry. It has the VMA's protection, but in a private VMA it is writable only
+     * if the migration entry was.
+     */
     protected long remapped(long entry, @PfnNo int pfn, byte vma) {
         // A shared mapping has no copy-on-write, so only its VMA limits it.
         Prot limit = VmaFlags.shared(vma) ? Prot.RW : maxProt(entry);
@@ -430,6 +460,7 @@ public class Migrate extends KernelPath {
         }
         @PfnNo int to = k.frames.migrationTo(pfn);
         k.frames.setMigrationTo(pfn, Ids.NO_PFN, /* moved= */ false);
+        // unlock also drops the reference that migration held. That frees a moved source, unless it has other users.
         k.release.unlock(pfn);
         if (to != Ids.NO_PFN) {
             k.release.unlock(to);

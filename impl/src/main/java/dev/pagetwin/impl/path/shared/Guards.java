@@ -15,8 +15,18 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The preconditions that several paths share. No check has a side effect. Each returns the reason to reject the step,
- * or null if the precondition holds. The order of the tests matters, since the specification must give the same reason.
+ * The preconditions that several code paths of the model kernel share. A path runs in <em>steps</em>, and a step whose
+ * precondition does not hold is <em>rejected</em>: it changes nothing. Each method that returns a {@link Rejection}
+ * returns the reason to reject the step, or null if the precondition holds. That is so even where the name, such as
+ * {@code canAllocate}, sounds like a boolean. No method has a side effect.
+ *
+ * <p>The order of the tests within a method matters. The checker compares each result with that of the specification,
+ * so where several reasons apply, both must give the same one.
+ *
+ * <p>{@code k} is the kernel's state. {@code k.mms} holds the VMAs and page tables, {@code k.calls} the system call or
+ * fault in progress in each address space, and {@code k.geometry} the sizes of the model. Addresses and lengths are in
+ * pages, and a folio of order {@code n} has {@code 1 << n} pages. The caller of a step chooses the frame or slot that
+ * an allocation returns, so the methods here check that the choice is possible.
  */
 public final class Guards {
     private final Core k;
@@ -58,7 +68,10 @@ public final class Guards {
         return k.calls.pteLocked(mm, va) ? Rejection.PTE_LOCKED : null;
     }
 
-    /** Requires a folio locked by {@code owner}. */
+    /**
+     * Requires a folio that is <em>isolated</em> by {@code owner}, such as reclaim or migration: the owner holds its
+     * lock.
+     */
     public @Nullable Rejection isolated(@PfnNo int pfn, FolioLock owner) {
         if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
@@ -68,6 +81,7 @@ public final class Guards {
 
     /** Whether a range is not empty and ends within the address space. */
     public boolean inRange(@VpnNo int va, int len) {
+        // vas() is the number of pages in an address space.
         return len >= 1 && len <= k.geometry.vas() - va;
     }
 
@@ -80,7 +94,8 @@ public final class Guards {
         if (!inRange(va, len)) {
             return Rejection.OUT_OF_RANGE;
         }
-        // vmaRunLength counts the consecutive pages with equal VMA flags, so one test covers each such run.
+        // Consecutive pages with equal VMA flags are all mapped or all unmapped. So the loop tests the first page of
+        // such a run, and then skips the run, whose length vmaRunLength returns.
         for (int i = 0; i < len; i += k.mms.vmaRunLength(mm, Ids.vpn(va + i), len - i)) {
             if (!VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(va + i)))) {
                 return Rejection.NOT_MAPPED;
@@ -89,7 +104,10 @@ public final class Guards {
         return null;
     }
 
-    /** Requires {@link #canBeginRangeCall} and a naturally aligned, private range with uniform VMA flags. */
+    /**
+     * Requires {@link #canBeginRangeCall} for the {@code 1 << order} pages from {@code va}. The range must be aligned
+     * to its size, and all its pages must have the same, private VMA flags.
+     */
     public @Nullable Rejection alignedRange(int mm, @VpnNo int va, int order) {
         Rejection rejection = canBeginRangeCall(mm, va, 1 << order);
         if (rejection != null) {
@@ -119,7 +137,10 @@ public final class Guards {
         return null;
     }
 
-    /** Requires a writable {@link #alignedRange} with empty PTEs, and free frames for the folio. */
+    /**
+     * The preconditions of a fault that maps a new large folio: a writable {@link #alignedRange} whose PTEs are all
+     * empty, and free frames from {@code pfn}.
+     */
     public @Nullable Rejection largeFault(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
         Rejection rejection = alignedRange(mm, va, order);
         if (rejection != null) {
@@ -152,6 +173,7 @@ public final class Guards {
 
     /** Whether a range of offsets is not empty and ends within the shmem file. */
     public boolean inFile(int off, int len) {
+        // offsets() is the number of pages in the model's one shmem file.
         return len >= 1 && len <= k.geometry.offsets() - off;
     }
 
@@ -177,7 +199,8 @@ public final class Guards {
     /**
      * Requires aligned, free frames for a folio, or {@link Ids#NO_PFN} for an allocation failure.
      *
-     * @param tagged whether the allocation is tagged, which excludes tag storage frames (no {@code ALLOC_CMA})
+     * @param tagged whether the folio is going to have memory tags. Some frames are <em>tag storage</em>: they hold the
+     *     tags of other frames, and may be lent out for data meanwhile. A tagged folio cannot use them
      */
     public @Nullable Rejection canAllocate(@PfnNo int pfn, int order, boolean tagged) {
         if (pfn == Ids.NO_PFN) {
@@ -197,7 +220,8 @@ public final class Guards {
             }
         }
         for (int i = 0; i < 1 << order; i++) {
-            // A free frame of tag storage is unavailable while it holds tags, or is being reserved for them.
+            // A frame of tag storage counts as free even while it holds tags or is being reserved for tags, but it
+            // cannot be allocated then.
             if (k.pages.unavailableForData(Ids.pfn(pfn + i))) {
                 return Rejection.HOLDS_TAGS;
             }
@@ -222,11 +246,11 @@ public final class Guards {
     }
 
     /**
-     * {@code get_swap_pages}: requires {@link #slotsAreFree} on an enabled swap device, and no space at a higher
-     * priority.
+     * {@code get_swap_pages}: requires {@link #slotsAreFree}, on a swap device that is on. Linux fills the devices in
+     * order of priority, so no device of higher priority may have room for the folio.
      */
     public @Nullable Rejection canAllocSlots(@SlotNo int slot, int order) {
-        // Even a search that fails (NO_SLOT) needs some enabled device.
+        // NO_SLOT stands for an allocation that fails. Even that is tried only if some device is on.
         boolean swapIsOn = slot == Ids.NO_SLOT
                 ? k.swap.anyDeviceIs(SwapDeviceState.ON)
                 : k.swap.deviceStateOf(slot) == SwapDeviceState.ON;
@@ -256,6 +280,7 @@ public final class Guards {
         return false;
     }
 
+    /** Whether the device has an aligned group of {@code 1 << order} free slots. */
     private boolean deviceHasRoom(int device, int order) {
         for (int i = 0; i < k.geometry.slotsPerDevice(); i += 1 << order) {
             boolean areFree = slotsAreFree(k.geometry.slot(device, i), order) == null;
@@ -280,12 +305,13 @@ public final class Guards {
         return k.frames.writeback(pfn) ? Rejection.UNDER_WRITEBACK : null;
     }
 
-    /** Requires a PTE that permits the hardware access. */
+    /** Requires that the CPU can load from the address, or store to it if {@code write}, without a fault. */
     public @Nullable Rejection canAccess(int mm, @VpnNo int va, boolean write) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
         long pte = k.mms.pte(mm, va);
+        // isMapped accepts a PTE for an ordinary page or for the shared zero page.
         if (!PteCodec.isMapped(pte)) {
             return Rejection.NOT_PRESENT;
         }
@@ -305,7 +331,10 @@ public final class Guards {
         return PteCodec.isTagged(k.mms.pte(mm, va)) ? null : Rejection.NOT_TAGGED;
     }
 
-    /** Requires a readable slot: a non-zero swap count and no {@code SWAP_HAS_CACHE}. */
+    /**
+     * Requires a slot that a fault may read from the device: its swap count is not 0, the swap cache has no page for
+     * it, and no other fault is reading it.
+     */
     public @Nullable Rejection canReadSlot(@SlotNo int slot) {
         if (k.swap.count(slot) == 0) {
             return Rejection.SLOT_UNUSED;

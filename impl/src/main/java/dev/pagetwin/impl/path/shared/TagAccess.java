@@ -29,11 +29,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>It tracks the buffers that the hooks allocate for saved tags, to find leaks and double frees, and makes
- *       allocations fail on request. A path permits allocations around a hook with {@link #beginAllocations}.
- *   <li>It redirects the tags of a page without tag storage to a copy that {@link TagStorage} keeps by PFN. Such tags
- *       are called <em>parked</em>.
- *   <li>It helps to simulate a lost race, in which a hook still sees a page as untagged although another task has
- *       tagged it. That stale view ends ({@code staleFlags.end()}) as soon as the hook takes a lock or writes.
+ *       allocations fail on request. A hook may allocate only if its caller has put the call between
+ *       {@link #beginAllocations} and {@link #endAllocations}.
+ *   <li>It handles pages that have no <em>tag storage</em> yet, which is the memory in which hardware keeps a page's
+ *       tags. The tags of such a page are <em>parked</em>: {@link TagStorage} keeps them in a table, by PFN, until the
+ *       page gets its storage.
+ *   <li>It helps to simulate a race in which two tasks initialise the tags of one page. The hook of the slower task has
+ *       a <em>stale view</em>: {@link #tagged} tells it that the page is untagged, although the other task has tagged
+ *       the page. Each method that takes a lock or writes ends that view, by calling {@code staleFlags.end()}.
  * </ul>
  */
 public final class TagAccess implements ArchEnv {
@@ -52,8 +55,9 @@ public final class TagAccess implements ArchEnv {
     private final Set<byte[]> liveBuffers = Collections.newSetFromMap(new IdentityHashMap<>());
 
     /**
-     * The number of buffers that the design had when a snapshot (a saved state) was taken, but did not allocate again
-     * when it loaded that snapshot. The design no longer knew of them, so they had leaked.
+     * The number of buffers that had leaked before the current state was saved. The checker saves states as
+     * <em>snapshots</em>, and returns to them later. A snapshot records how many buffers were allocated. When the
+     * design loads the snapshot, it allocates again each buffer that it knows of. Any shortfall had leaked.
      */
     private int leakedBuffers;
 
@@ -63,10 +67,13 @@ public final class TagAccess implements ArchEnv {
     /** Scratch space for the number of buffers in a snapshot. */
     private final byte[] snapshotByte = new byte[1];
 
-    /** Tests whether any of the given live buffers is unreachable from the design. Null if there is no such test. */
+    /**
+     * Tests whether the design has lost its last reference to any of the given buffers. Null until
+     * {@link #findLostBuffersBy} sets it.
+     */
     private @Nullable Predicate<Set<byte[]>> anyLost;
 
-    /** The failing allocations of the running hook, or null if that hook must not allocate. */
+    /** Which allocations of the running hook are made to fail. Null while allocations are forbidden. */
     private @Nullable FailNth injectedFailures;
 
     /** The allocations that were tried since {@link #beginAllocations}. */
@@ -102,6 +109,7 @@ public final class TagAccess implements ArchEnv {
         return geometry;
     }
 
+    /** Reads the page's tags into {@code packed}: the parked tags if there are any, or else the tags in the frame. */
     @Override
     public void readTags(@PfnNo int pfn, byte[] packed) {
         byte[] parked = storage.savedTags(pfn);
@@ -135,6 +143,7 @@ public final class TagAccess implements ArchEnv {
     @Override
     public void copyTags(@PfnNo int to, @PfnNo int from) {
         staleFlags.end();
+        // A direct copy between the frames works only if neither side uses parked tags.
         if (storage.isParked(from) || !hasTagStorage(to)) {
             byte[] packed = new byte[geometry.tagBytes()];
             readTags(from, packed);
@@ -144,11 +153,13 @@ public final class TagAccess implements ArchEnv {
         }
     }
 
+    /** Whether the page has initialised tags ({@code PG_mte_tagged}), as the running hook sees it. */
     @Override
     public boolean tagged(@PfnNo int pfn) {
         return storage.tagged(pfn) && !staleFlags.readsStale(pfn);
     }
 
+    /** Sets {@code PG_mte_tagged}. A page without tag storage does not use the flag: its parked tags stand for it. */
     @Override
     public void setTagged(@PfnNo int pfn) {
         staleFlags.end();
@@ -157,18 +168,20 @@ public final class TagAccess implements ArchEnv {
         }
     }
 
+    /** Whether a task is in the middle of initialising the page's tags. */
     @Override
     public boolean tagsLocked(@PfnNo int pfn) {
         return frames.tagsLocked(pfn);
     }
 
+    /** {@code try_page_mte_tagging}: returns true if the caller has won the right to initialise the page's tags. */
     @Override
     public boolean tryTagLock(@PfnNo int pfn) {
         staleFlags.end();
         if (hasTagStorage(pfn)) {
             return frames.tryTagLock(pfn);
         }
-        // Without storage the flag is not used: the caller may initialise the tags unless some are saved by PFN.
+        // A page without tag storage does not use PG_mte_lock. Its tags are uninitialised unless it has parked tags.
         return !storage.isParked(pfn);
     }
 
@@ -178,12 +191,13 @@ public final class TagAccess implements ArchEnv {
         frames.clearTagFlags(pfn);
     }
 
+    /** Called by a hook that has taken a lock of the design's own, which ends the stale view as any lock does. */
     @Override
     public void ownLockTaken() {
         staleFlags.end();
     }
 
-    /** The tag flags as seen by a hook that has lost the race to initialise a page's tags. */
+    /** The switch with which the caller gives a hook the stale view of a page. */
     public StaleTagFlags staleFlags() {
         return staleFlags;
     }
@@ -202,6 +216,7 @@ public final class TagAccess implements ArchEnv {
             case MAPPED -> frames.folioMapcount(pfn) > 0;
             case PINNED -> frames.pincount(pfn) > 0;
             case MTE_TAGGED -> tagged(pfn);
+            // In Linux PG_mte_lock stays set after the initialisation, so a tagged page has it too.
             case MTE_LOCK -> tagged(pfn) || tagsLocked(pfn);
         };
     }
@@ -221,7 +236,11 @@ public final class TagAccess implements ArchEnv {
         return frames.pages(pfn);
     }
 
-    /** @throws IllegalStateException if the running hook must not sleep or cannot fail */
+    /**
+     * Counts an allocation by the running hook, and returns false if it is made to fail. Allocates nothing itself.
+     *
+     * @throws IllegalStateException if the running hook must not sleep or cannot fail
+     */
     @Override
     public boolean allocTagBuffer() {
         FailNth injected = injectedFailures;
@@ -233,6 +252,10 @@ public final class TagAccess implements ArchEnv {
         return !injected.fails(allocations);
     }
 
+    /**
+     * {@code mte_allocate_tag_storage}: a new buffer for the saved tags of one page, or null if the allocation is made
+     * to fail. Despite the name, which is Linux's, this is not the hardware's tag storage.
+     */
     @Override
     public byte @Nullable [] allocateTagStorage() {
         if (!allocTagBuffer()) {
@@ -256,16 +279,17 @@ public final class TagAccess implements ArchEnv {
         }
     }
 
-    /**
-     * Reports tag buffers that the design has lost. Without a test from {@link #findLostBuffersBy}, a buffer counts as
-     * lost if it is still allocated while no slot is in use and no folio is isolated.
-     */
+    /** Passes a message to {@code report} if the design has leaked a tag buffer. */
     public void leakedTags(Consumer<String> report) {
         if (hasLostLiveBuffer() || (leakedBuffers > 0 && !anyNonPresent())) {
             report.accept("a tag buffer that was never freed");
         }
     }
 
+    /**
+     * Whether the design has lost a buffer that is still allocated. Without a test from {@link #findLostBuffersBy}, a
+     * buffer counts as lost if no page is swapped out or migrating, since nothing can need saved tags then.
+     */
     private boolean hasLostLiveBuffer() {
         if (liveBuffers.isEmpty()) {
             return false;
@@ -300,7 +324,7 @@ public final class TagAccess implements ArchEnv {
 
     /**
      * Whether a page may be swapped out or migrating, so that the design may still need saved tags: a slot is in use,
-     * or a folio is isolated.
+     * or a folio is locked, as it is during reclaim and migration.
      */
     public boolean anyNonPresent() {
         for (int slot = 0; slot < geometry.slots(); slot++) {
@@ -316,13 +340,18 @@ public final class TagAccess implements ArchEnv {
         return false;
     }
 
-    /** Saves the number of outstanding tag buffers, capped at 127. The arch hooks save their contents. */
+    /**
+     * Writes the number of buffers that were never freed, at most 127, to a snapshot. The design saves their contents.
+     */
     public void save(Snapshot.Writer out) {
         snapshotByte[0] = (byte) Math.min(liveBuffers.size() + leakedBuffers, Byte.MAX_VALUE);
         out.put(snapshotByte);
     }
 
-    /** Loads the state of the arch hooks, which reallocate their tag buffers. */
+    /**
+     * Returns to a snapshot: forgets all buffers, and lets the design load its state and allocate its buffers again.
+     * Buffers that the snapshot counts but the design does not allocate are recorded as leaked.
+     */
     public void restore(DesignHooks design, Snapshot.Reader in) {
         in.get(snapshotByte);
         if (!liveBuffers.isEmpty()) {
@@ -335,7 +364,7 @@ public final class TagAccess implements ArchEnv {
         leakedBuffers = Math.max(buffersInSnapshot - liveBuffers.size(), 0);
     }
 
-    /** Whether the page has tag storage. If not, its tags are saved by PFN until it does. */
+    /** Whether the page has tag storage. If not, tags that are written to it are parked. */
     private boolean hasTagStorage(@PfnNo int pfn) {
         return storage.hasStorage(pfn);
     }
@@ -345,6 +374,7 @@ public final class TagAccess implements ArchEnv {
         return mms.pte(mm, va);
     }
 
+    /** Whether the page at this offset of the shmem file is swapped out. */
     @Override
     public boolean fileSwapped(int offset) {
         return cache.slot(offset) != Ids.NO_SLOT;

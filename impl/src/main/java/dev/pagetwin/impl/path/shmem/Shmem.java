@@ -20,13 +20,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code mm/shmem.c}: the model's one shared memory file, and the VMAs that map it. File offsets are in pages. At each
  * offset the page cache holds a hole, a page or a swap entry.
  *
- * <p>{@link #fault} maps only a page that is in the page cache. Before that, {@link #add} fills a hole, or a swap entry
- * is replaced: {@link #lookup} searches the swap cache, {@code SwapIn.read} reads the slot if needed, and
- * {@link #swapIn} moves the page to the page cache.
+ * <p>{@link #fault} maps only a page that is in the page cache. If the offset is a hole, {@link #add} must first put a
+ * new page there. If the offset has a swap entry, three steps must first bring the page back: {@link #lookup} searches
+ * the swap cache, {@code SwapIn.read} reads the slot after a miss, and {@link #swapIn} moves the page from the swap
+ * cache to the page cache.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.cache} is the page cache. A method that returns a
- * {@code Rejection} returns null if its preconditions hold. Small protected methods exist so that a seeded bug can
- * override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number. {@code k.cache} is the file's page cache, and
+ * {@code k.calls} holds a swap fault between its steps.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class Shmem extends KernelPath {
     public Shmem(Core k) {
@@ -35,7 +42,10 @@ public class Shmem extends KernelPath {
 
     // ---- mmap
 
-    /** {@code mmap_region} and {@code shmem_mmap}: the pages of the VMA map the shmem file from {@code off} on. */
+    /**
+     * {@code mmap_region} and {@code shmem_mmap}: creates a shared VMA of {@code len} pages, which maps the file from
+     * the offset {@code off}. The VMA has {@code VM_MTE} if {@code mte} is set.
+     */
     public long mmap(int mm, @VpnNo int va, int len, int off, Prot prot, boolean mte) {
         Rejection rejection = k.guards.canBeginMmap(mm, va, len);
         if (rejection != null) {
@@ -54,8 +64,10 @@ public class Shmem extends KernelPath {
     // ---- a hole is filled
 
     /**
-     * {@code shmem_alloc_and_add_folio}: adds a zeroed page, whose tags are initialised when it is mapped. Can fail
-     * with ENOMEM.
+     * {@code shmem_alloc_and_add_folio}: fills the hole at the offset with a zeroed page. The page's tags are
+     * initialised later, when a tagged PTE first maps it.
+     *
+     * @param pfn the frame to allocate, or {@link Ids#NO_PFN} to make the allocation fail with ENOMEM
      */
     public long add(int off, @PfnNo int pfn) {
         Rejection rejection = k.cache.hole(off) ? k.guards.canAllocate(pfn, /* tagged= */ false) : Rejection.POPULATED;
@@ -101,6 +113,7 @@ public class Shmem extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Requires an empty PTE, a VMA that permits the access, and an unlocked page in the page cache. */
     private @Nullable Rejection faultGuard(int mm, @VpnNo int va, boolean write) {
         Rejection rejection = canBeginFault(mm, va);
         if (rejection != null) {
@@ -119,6 +132,7 @@ public class Shmem extends KernelPath {
         if (k.frames.locked(pfn)) {
             return Rejection.FOLIO_LOCKED;
         }
+        // The fault must wait if the new PTE would give access to tags that another task is still initialising.
         return k.mapping.waitsForTags(entry(mm, va, pfn, write)) ? Rejection.TAGS_LOCKED : null;
     }
 
@@ -130,7 +144,10 @@ public class Shmem extends KernelPath {
 
     // ---- from swap
 
-    /** {@code shmem_swapin_folio}: looks up the swap cache and takes a reference on a hit. */
+    /**
+     * The start of {@code shmem_swapin_folio}: begins a fault on a swapped-out offset. If the swap cache has the slot's
+     * page, takes a reference to it.
+     */
     public long lookup(int mm, @VpnNo int va) {
         Rejection rejection = canBeginFault(mm, va);
         if (rejection != null) {
@@ -150,8 +167,8 @@ public class Shmem extends KernelPath {
     }
 
     /**
-     * {@code shmem_swapin_folio}: moves the page to the page cache. Fails with EAGAIN if the file or swap cache
-     * changed.
+     * The end of {@code shmem_swapin_folio}: moves the fault's page from the swap cache to the page cache, and ends the
+     * fault. Fails with EAGAIN if another thread has changed the file's entry or the swap cache meanwhile.
      */
     public long swapIn(int mm) {
         Rejection rejection = swapInGuard(mm);
@@ -166,6 +183,7 @@ public class Shmem extends KernelPath {
         if (unchanged) {
             moveToPageCache(off, slot, pfn);
         }
+        // Drop the reference that the fault has held since lookup or read.
         k.release.put(pfn);
         return unchanged ? ResultCode.OK : ResultCode.failed(Errno.EAGAIN);
     }
@@ -174,14 +192,18 @@ public class Shmem extends KernelPath {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
-        // A negative file offset means a private VMA, whose swap fault SwapIn.map ends instead.
+        // There must be a swap fault in a shared VMA. A private VMA has the file offset -1, and SwapIn.map ends its
+        // faults.
         if (!k.calls.is(mm, CallKind.SWAPPING_IN) || k.mms.offset(mm, k.calls.va(mm)) < 0) {
             return Rejection.NO_SUCH_CALL;
         }
         return requireIdlePage(k.calls.page(mm));
     }
 
-    /** Requires a page that is neither locked nor under writeback. */
+    /**
+     * Requires a page that is neither locked nor under writeback. {@link Ids#NO_PFN} means that the slot has not been
+     * read into the swap cache yet.
+     */
     private @Nullable Rejection requireIdlePage(@PfnNo int pfn) {
         if (pfn == Ids.NO_PFN) {
             return Rejection.NOT_CACHED;
@@ -200,15 +222,23 @@ public class Shmem extends KernelPath {
         return k.cache.slot(off) == slot && k.frames.slot(pfn) == slot;
     }
 
-    /** Restores the tags, moves the page to the page cache, then frees the slot. */
+    /**
+     * Moves the page from the swap cache to the page cache. The tags are restored first, because freeing the slot also
+     * frees its saved tags.
+     */
     protected void moveToPageCache(int off, @SlotNo int slot, @PfnNo int pfn) {
         restore(off, slot, pfn);
         addToPageCache(off, pfn);
+        // swap_free: the file's swap entry is gone, so decrement the slot's swap count.
         k.release.swapFree(slot);
+        // folio_free_swap: take the page out of the swap cache, which frees the slot, and mark the page dirty.
         k.release.freeSwap(pfn);
     }
 
-    /** Calls the hooks that restore the page's tags. */
+    /**
+     * Calls both hooks that can restore the page's tags: {@code arch_swap_restore}, which gets the slot, and a hook for
+     * shmem only, which also gets the file offset.
+     */
     protected void restore(int off, @SlotNo int slot, @PfnNo int pfn) {
         k.arch.swapRestore(slot, pfn);
         k.arch.shmemSwapIn(off, slot, pfn);
@@ -225,6 +255,7 @@ public class Shmem extends KernelPath {
     /** {@code shmem_unuse}: swapoff moves a page from the swap cache to the page cache. */
     public long unuse(int off) {
         @SlotNo int slot = k.cache.slot(off);
+        // A swapoff must be running, and if the offset has a slot, it must be running on that slot's device.
         boolean onOtherDevice = slot != Ids.NO_SLOT && k.swap.deviceStateOf(slot) != SwapDeviceState.IN_SWAPOFF;
         if (!k.swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF) || onOtherDevice) {
             return ResultCode.rejected(Rejection.NO_SWAPOFF_RUNNING);

@@ -27,10 +27,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #drop} frees the folio.
  * </ol>
  *
- * <p>{@link #putback} gives up at any point. The arch hooks save the tags either at unmap or at writeback.
+ * <p>{@link #putback} ends the isolation early, after any step. The swap device stores no memory tags, so the
+ * architecture must save them elsewhere. It does that either in {@link #unmap} or in {@link #writeback}, as
+ * {@code k.arch.savesAtUnmap()} tells.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class Reclaim extends KernelPath {
     public Reclaim(Core k) {
@@ -49,7 +57,12 @@ public class Reclaim extends KernelPath {
 
     // ---- isolation
 
-    /** {@code add_to_swap}: isolates a mapped folio and allocates a slot per page. Can fail with ENOSPC. */
+    /**
+     * {@code add_to_swap}: isolates a mapped folio, allocates a slot for each of its pages, and adds it to the swap
+     * cache.
+     *
+     * @param slot the first slot, or {@link Ids#NO_SLOT} to make the allocation fail with ENOSPC
+     */
     public long addToSwap(@PfnNo int page, @SlotNo int slot) {
         @PfnNo int pfn = k.frames.head(page);
         Rejection rejection = addToSwapGuard(pfn, slot);
@@ -65,6 +78,7 @@ public class Reclaim extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Requires a mapped anonymous folio that is not locked, pinned or in the swap cache, and free slots for it. */
     private @Nullable Rejection addToSwapGuard(@PfnNo int pfn, @SlotNo int slot) {
         if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
@@ -75,9 +89,11 @@ public class Reclaim extends KernelPath {
         if (k.frames.inSwapCache(pfn)) {
             return Rejection.CACHED;
         }
+        // A folio given up with MADV_FREE is discarded, not swapped out.
         if (k.frames.lazyFree(pfn)) {
             return Rejection.LAZY_FREE;
         }
+        // The page is in the page cache of the shmem file, which has its own path to swap.
         if (k.cache.holds(pfn)) {
             return Rejection.FILE_BACKED;
         }
@@ -98,6 +114,7 @@ public class Reclaim extends KernelPath {
     /** {@code isolate_lru_folios}: isolates a folio that is in the swap cache already. */
     public long isolate(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
+        // The folio must be in the swap cache, unlocked, and not under writeback.
         Rejection rejection = k.guards.cachedAndIdle(pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -106,7 +123,7 @@ public class Reclaim extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** {@code putback_lru_folios}: reclaim gives up on the page. */
+    /** {@code putback_lru_folios}: reclaim gives up on the folio. It unlocks the folio and drops its own reference. */
     public long putback(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
         Rejection rejection = requireIsolated(pfn);
@@ -122,8 +139,9 @@ public class Reclaim extends KernelPath {
     /**
      * {@code try_to_unmap_one}: replaces a PTE with a swap entry. Fails with ENOMEM, or EBUSY if the page is pinned.
      *
-     * @param dupFails whether {@code swap_duplicate} fails
-     * @param failingAllocations which allocations for saved tags are made to fail; only if tags are saved at unmap
+     * @param dupFails whether to make {@code swap_duplicate}, which increments the slot's swap count, fail
+     * @param failingAllocations which of the arch hook's memory allocations are made to fail. The step is rejected if a
+     *     failure is requested although the step saves no tags
      */
     public long unmap(int mm, @VpnNo int va, boolean dupFails, FailNth failingAllocations) {
         Rejection rejection = unmapGuard(mm, va, dupFails, failingAllocations);
@@ -136,6 +154,7 @@ public class Reclaim extends KernelPath {
         if (dupFails || !k.swap.duplicate(slot)) {
             return ResultCode.failed(Errno.ENOMEM);
         }
+        // Read PageAnonExclusive before saveAndShare clears it, because the swap entry must record it.
         boolean exclusive = k.frames.anonExclusive(pfn);
         Errno error = saveAndShare(mm, va, pte, pfn, slot, failingAllocations);
         if (error != null) {
@@ -156,7 +175,8 @@ public class Reclaim extends KernelPath {
             return Errno.ENOMEM;
         }
         if (!tryShare(pfn)) {
-            // The page is pinned. Undo the arch hook and the swap count, and put the PTE back.
+            // The page is pinned, so it stays mapped. The hook remapOne undoes the saving of the tags. Linux has
+            // cleared the PTE by now and puts it back, and clearAndRestore has the side effects of that.
             k.arch.remapOne(mm, va, pte, pfn);
             undoSwapDuplicateForPin(slot);
             k.mapping.clearAndRestore(mm, va);
@@ -179,6 +199,7 @@ public class Reclaim extends KernelPath {
         return k.mapping.tryShare(pfn);
     }
 
+    /** Requires a present PTE of an isolated folio, outside any mlocked VMA. */
     private @Nullable Rejection unmapGuard(int mm, @VpnNo int va, boolean dupFails, FailNth failingAllocations) {
         Rejection rejection = k.guards.canUnmapPte(mm, va);
         if (rejection != null) {
@@ -193,6 +214,8 @@ public class Reclaim extends KernelPath {
         if (rejection != null) {
             return rejection;
         }
+        // The step saves tags if the architecture saves them at unmap, the page has tags, the hook has something to
+        // save for this PTE, and swap_duplicate does not fail first.
         boolean savesTags = k.arch.savesAtUnmap() && k.storage.tagged(pfn) && k.arch.savesForPte(pte, pfn) && !dupFails;
         // An allocation failure can be injected only into a step that allocates.
         return failingAllocations.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
@@ -208,7 +231,10 @@ public class Reclaim extends KernelPath {
         k.release.swapFree(slot);
     }
 
-    /** Undoes {@code swap_duplicate} for a pinned page. */
+    /**
+     * Undoes {@code swap_duplicate} for a pinned page. This equals {@link #undoSwapDuplicate}, but is separate so that
+     * a subclass can break one of the two error paths alone.
+     */
     protected void undoSwapDuplicateForPin(@SlotNo int slot) {
         k.release.swapFree(slot);
     }
@@ -232,7 +258,8 @@ public class Reclaim extends KernelPath {
      * {@code swap_writepage}: saves the tags and writes the data, or frees the swap cache if the swap count is 0. Fails
      * with ENOMEM if saving tags fails.
      *
-     * @param failingAllocations which allocations for saved tags are made to fail; only if tags are saved at writeback
+     * @param failingAllocations which of the arch hook's memory allocations are made to fail. The step is rejected if a
+     *     failure is requested although the step saves no tags
      */
     public long writeback(@PfnNo int page, FailNth failingAllocations) {
         @PfnNo int pfn = k.frames.head(page);
@@ -278,11 +305,12 @@ public class Reclaim extends KernelPath {
         return k.arch.prepareToSwapFolio(pfn, slot, k.frames.pages(pfn));
     }
 
-    /** Stores the slot's data. Represents the swap device, zswap and the zeromap alike. */
+    /** Writes a page's data to its slot. The model does not distinguish the swap device from zswap or the zeromap. */
     protected void store(@SlotNo int slot, int data) {
         k.swap.setData(slot, data);
     }
 
+    /** Requires an isolated folio that is dirty and fully unmapped. */
     private @Nullable Rejection writebackGuard(@PfnNo int pfn, FailNth failingAllocations) {
         Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
@@ -299,6 +327,7 @@ public class Reclaim extends KernelPath {
         return failingAllocations.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
     }
 
+    /** Whether any page of the folio has initialised tags. */
     private boolean anyTagged(@PfnNo int pfn) {
         for (int i = 0; i < k.frames.pages(pfn); i++) {
             if (k.storage.tagged(Ids.pfn(pfn + i))) {
@@ -308,12 +337,12 @@ public class Reclaim extends KernelPath {
         return false;
     }
 
-    /** Whether no swap entry refers to a slot of the folio any more. */
+    /** Whether the folio is in the swap cache, and the swap count of each of its slots is 0. */
     protected boolean hasNoSwapEntries(@PfnNo int pfn) {
         return k.frames.inSwapCache(pfn) && !k.release.swapped(pfn);
     }
 
-    /** {@code folio_end_writeback}. A folio redirtied meanwhile stays dirty. */
+    /** {@code folio_end_writeback}: an asynchronous write completes. A folio that was dirtied meanwhile stays dirty. */
     public long endWriteback(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
         if (k.frames.isFree(pfn)) {
@@ -336,7 +365,7 @@ public class Reclaim extends KernelPath {
     /**
      * {@code __remove_mapping}: frees a clean, unmapped folio. Fails with EBUSY on an extra reference.
      *
-     * @param busy whether there is a transient extra reference
+     * @param busy whether to act as if another thread held a brief extra reference to the folio
      */
     public long drop(@PfnNo int page, boolean busy) {
         @PfnNo int pfn = k.frames.head(page);
@@ -362,13 +391,16 @@ public class Reclaim extends KernelPath {
         return k.frames.dirty(pfn);
     }
 
-    /** Whether the page has references other than the swap cache and the isolation. */
+    /** Whether the folio's references are anything but exactly those of the swap cache and the isolation. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
         // Isolation holds one reference, and the swap cache holds one for each page.
         return busy || !k.frames.inSwapCache(pfn) || k.frames.refcount(pfn) != 1 + k.frames.pages(pfn);
     }
 
-    /** Removes the folio from the swap cache, leaving its only copy in swap. */
+    /**
+     * Removes the folio from the swap cache and ends the isolation, which drops the last reference and frees the folio.
+     * The slots then hold the only copy of the data.
+     */
     protected void removeMapping(@PfnNo int pfn) {
         k.release.dropFromSwapCache(pfn);
         k.release.unlock(pfn);

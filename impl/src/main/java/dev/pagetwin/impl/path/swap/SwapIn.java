@@ -25,31 +25,42 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #map} restores the tags and installs the PTE, unless the PTE or the page has changed.
  * </ol>
  *
- * <p>With <em>swap cache bypass</em> the page never enters the swap cache. The fault only <em>claims</em> the slot, by
- * setting {@code SWAP_HAS_CACHE}.
+ * <p>With <em>swap cache bypass</em> the page never enters the swap cache. Instead the fault <em>claims</em> the slot:
+ * it sets {@code SWAP_HAS_CACHE}, so that no other thread reads or frees the slot.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class SwapIn extends KernelPath {
     public SwapIn(Core k) {
         super(k);
     }
 
-    /** Whether the fault is in a shared VMA, which {@code shmem.Shmem} handles. */
+    /**
+     * Whether the fault in progress is in a shared VMA. {@link #read} serves such a fault too, but the class
+     * {@code Shmem} finishes it.
+     */
     private boolean shared(int mm) {
         // Only a shared VMA has a file offset. A private VMA has -1.
         return k.mms.offset(mm, k.calls.va(mm)) >= 0;
     }
 
-    /** Whether the fault is on a tagged VMA. */
+    /** Whether the fault in progress is in a VMA with {@code VM_MTE}. */
     public boolean tagged(int mm) {
         return VmaFlags.mte(k.mms.vma(mm, k.calls.va(mm)));
     }
 
     // ---- lookup
 
-    /** {@code swap_cache_get_folio}: takes a reference on a hit. */
+    /**
+     * {@code swap_cache_get_folio}: begins the fault. If the swap cache has the slot's page, takes a reference to it.
+     */
     public long lookup(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginFault(mm, va);
         if (rejection != null) {
@@ -75,8 +86,11 @@ public class SwapIn extends KernelPath {
     // ---- read
 
     /**
-     * {@code swap_read_folio} into the swap cache. With {@code bypass}, skips the cache and only sets
-     * {@code SWAP_HAS_CACHE}. Can fail with ENOMEM.
+     * {@code swap_read_folio}: allocates a page and reads the slot into it.
+     *
+     * @param pfn the frame to allocate, or {@link Ids#NO_PFN} to make the allocation fail, which ends the fault with
+     * ENOMEM
+     * @param bypass whether to claim the slot instead of adding the page to the swap cache
      */
     public long read(int mm, @PfnNo int pfn, boolean bypass) {
         Rejection rejection = readGuard(mm, pfn, bypass);
@@ -96,10 +110,12 @@ public class SwapIn extends KernelPath {
             k.release.addToSwapCache(pfn, slot);
         }
         k.frames.setData(pfn, k.swap.data(slot));
+        // Tell the arch hooks that the slot was read and, without bypass, which page of the swap cache has its data.
         k.arch.swapSlotRead(slot);
         if (!bypass) {
             k.arch.swapCacheRead(slot, pfn);
         }
+        // Record the new page in the fault in progress, for map().
         k.calls.swapIn(mm, k.calls.va(mm), slot, pfn, bypass);
         return ResultCode.OK;
     }
@@ -110,6 +126,10 @@ public class SwapIn extends KernelPath {
         return rejection == null && k.calls.page(mm) != Ids.NO_PFN ? Rejection.CACHED : rejection;
     }
 
+    /**
+     * Requires a fault without a page, a slot that nobody else has read, and a free frame. A bypass also needs a
+     * private VMA.
+     */
     private @Nullable Rejection readGuard(int mm, @PfnNo int pfn, boolean bypass) {
         Rejection rejection = needsPage(mm);
         if (rejection != null) {
@@ -158,9 +178,9 @@ public class SwapIn extends KernelPath {
     }
 
     /**
-     * Does the work of {@link #map}.
+     * Does the work of {@link #map}. Other paths call it too, to finish a write fault or a fault on a large folio.
      *
-     * @param writable whether an exclusive page gets a writable PTE
+     * @param writable whether an exclusive page gets a writable PTE. Otherwise the PTE is at most read-only
      */
     public long finishFault(int mm, boolean writable) {
         Rejection rejection = canMap(mm);
@@ -173,7 +193,8 @@ public class SwapIn extends KernelPath {
             return ResultCode.rejected(Rejection.LARGE);
         }
         @VpnNo int va = k.calls.va(mm);
-        // swappedIn is the PTE to install. The fault must wait if another task is initialising the tags.
+        // swappedIn builds the PTE that the fault would install. The fault must wait if that PTE would give access to
+        // tags that another task is still initialising.
         if (k.mapping.waitsForTags(k.mapping.swappedIn(mm, va, pfn))) {
             return ResultCode.rejected(Rejection.TAGS_LOCKED);
         }
@@ -181,10 +202,12 @@ public class SwapIn extends KernelPath {
         boolean bypass = k.calls.bypass(mm);
         k.calls.end(mm);
         if (folioUnchanged(pfn, slot, bypass) && pteSame(mm, va, slot)) {
+            // Set PageAnonExclusive again if the page is exclusive.
             k.mapping.prepareRemap(pfn, exclusive(k.mms.pte(mm, va), bypass));
             mapPage(mm, va, slot, pfn, bypass, writable);
             return ResultCode.OK;
         }
+        // Another thread has changed the PTE or the swap cache. Give the page up, so that the fault can start again.
         k.release.put(pfn);
         if (bypass) {
             unclaim(slot);
@@ -207,10 +230,12 @@ public class SwapIn extends KernelPath {
     }
 
     /**
-     * Maps the page, restoring tags before {@code swap_free} can drop them. The mapping inherits the fault's reference.
+     * Restores the page's tags, maps the page, and only then drops the swap count, because freeing the slot also frees
+     * its saved tags. The reference that the fault holds becomes the reference of the new PTE.
      */
     protected void mapPage(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean bypass, boolean writable) {
         restore(slot, pfn, bypass);
+        // An architecture restores tags either for the folio, in the call above, or for each PTE, in this hook.
         k.arch.restoreOne(mm, va, k.mapping.swappedIn(mm, va, pfn), slot, pfn);
         install(mm, va, slot, pfn, writable);
         swapFree(slot);
@@ -219,6 +244,7 @@ public class SwapIn extends KernelPath {
         }
     }
 
+    /** Calls the hook {@code arch_swap_restore}. {@code bypass} is passed only for the use of subclasses. */
     protected void restore(@SlotNo int slot, @PfnNo int pfn, boolean bypass) {
         k.mapping.swapRestore(slot, pfn);
     }
@@ -228,7 +254,7 @@ public class SwapIn extends KernelPath {
         return bypass || PteCodec.swapExclusive(entry);
     }
 
-    /** Whether a store needs no COW. */
+    /** Whether the page may be mapped writable without a copy, because no other process shares it. */
     protected boolean mayWrite(@PfnNo int pfn) {
         return k.frames.anonExclusive(pfn);
     }
@@ -236,6 +262,7 @@ public class SwapIn extends KernelPath {
     /** Replaces the swap entry with a PTE for the page, and calls {@code arch_do_swap_page}. */
     public void install(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean writable) {
         long pte = k.mapping.swappedIn(mm, va, pfn);
+        // swappedIn never grants write access, so build the PTE again with the VMA's full protection.
         if (writable && mayWrite(pfn)) {
             pte = PteCodec.present(pfn, VmaFlags.prot(k.mms.vma(mm, va)), PteCodec.isTagged(pte), /* dirty= */ false);
         }
@@ -243,6 +270,7 @@ public class SwapIn extends KernelPath {
         k.arch.doSwapPage(mm, va, pte, slot, pfn);
     }
 
+    /** {@code swap_free}: decrements the slot's swap count, and frees the slot if nothing else uses it. */
     protected void swapFree(@SlotNo int slot) {
         k.release.swapFree(slot);
     }

@@ -17,21 +17,30 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code arch_do_page_fault_on_access} and {@code reserve_tag_storage}. With dynamic tag storage, the <em>blocks</em>
- * of memory that hold tags may hold ordinary data instead. A tagged page whose blocks are not reserved gets a
- * fault-on-access PTE, which is {@code PROT_NONE}, and this class handles the fault:
+ * {@code arch_do_page_fault_on_access} and {@code reserve_tag_storage}. Hardware keeps the tags of each page in a fixed
+ * <em>block</em> of other memory, its <em>tag storage</em>. With dynamic tag storage the kernel lends a block out for
+ * ordinary data until a page needs it. The block must then be <em>reserved</em>: emptied, and kept for tags. Until then
+ * a tagged page is mapped by a <em>fault-on-access</em> PTE, which is {@code PROT_NONE}. This class handles the fault
+ * on such a PTE:
  *
  * <ol>
  *   <li>{@link #reserve} takes the tag storage mutex, and keeps new data out of the folio's blocks.
- *   <li>{@link #claim} takes one block after the other, once its data has migrated away. {@link #fail} is the step in
- *       which such an attempt fails.
+ *   <li>{@link #claim} takes the next block, once the data in that block has migrated away. It runs once for each
+ *       block. {@link #fail} runs in its place when the attempt to take a block fails.
  *   <li>{@link #map} makes the PTE accessible.
  * </ol>
  *
  * <p>A page that can never get tag storage is migrated instead, by {@link #evacuate}.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number. {@code k.storage} keeps track of the blocks, and
+ * {@code k.calls} holds the fault in progress between its steps.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class Storage extends KernelPath {
     /** Reservation failure: the tag storage block contains an unmovable page. */
@@ -60,6 +69,7 @@ public class Storage extends KernelPath {
         if (rejection != null) {
             return rejection;
         }
+        // isWaiting means that the PTE is fault-on-access.
         if (!PteCodec.isWaiting(k.mms.pte(mm, va))) {
             return Rejection.NOT_WAITING;
         }
@@ -79,6 +89,7 @@ public class Storage extends KernelPath {
         if (!hasTagStorage(PteCodec.pfn(target))) {
             return ResultCode.rejected(Rejection.NO_STORAGE);
         }
+        // The step must wait while another task initialises the page's tags.
         if (k.mapping.waitsForTags(target)) {
             return ResultCode.rejected(Rejection.TAGS_LOCKED);
         }
@@ -92,7 +103,9 @@ public class Storage extends KernelPath {
 
     // ---- reserve
 
-    /** Takes the tag storage mutex and blocks data allocations from the folio's tag storage. */
+    /**
+     * Begins a reservation: takes the tag storage mutex, and stops the allocator from handing out the folio's blocks.
+     */
     public long reserve(int mm, @VpnNo int va) {
         Rejection rejection = reserveGuard(mm, va);
         if (rejection != null) {
@@ -100,12 +113,15 @@ public class Storage extends KernelPath {
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         k.frames.get(pfn);
-        // Keep new data out of the folio's blocks, and record the call. nextBlock after NO_PFN is the first block.
+        // Keep new data out of all the folio's blocks. Unlike the step claim(), this takes no block yet.
         k.storage.claim(pfn);
+        // Record the fault with the folio's first block, which nextBlock returns for NO_PFN. Having this call in
+        // progress is what holds the mutex. allocating is false, because the folio exists already.
         k.calls.reserve(mm, va, pfn, k.storage.nextBlock(pfn, Ids.NO_PFN), /* allocating= */ false);
         return ResultCode.OK;
     }
 
+    /** Requires a present, tagged PTE whose folio has no tag storage but can get it, and a free mutex. */
     private @Nullable Rejection reserveGuard(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginFault(mm, va);
         if (rejection != null) {
@@ -131,12 +147,13 @@ public class Storage extends KernelPath {
         if (claimedByAnother()) {
             return Rejection.STORAGE_LOCKED;
         }
-        // Migration in Linux locks the folio only after it has allocated the destination. So a folio that awaits its
-        // copy may in fact be unlocked.
+        // A locked folio must wait, with one exception: a migration has allocated its destination, but has copied
+        // nothing yet (awaitsCopy). The model has locked the folio by then, but Linux locks it only after that
+        // allocation, so in Linux the fault can still run.
         return k.frames.locked(pfn) && !k.frames.awaitsCopy(pfn) ? Rejection.FOLIO_LOCKED : null;
     }
 
-    /** Whether the tag storage mutex is held. */
+    /** Whether another fault holds the tag storage mutex, which it does for as long as it is reserving. */
     protected boolean claimedByAnother() {
         return k.calls.anyReserving();
     }
@@ -150,19 +167,22 @@ public class Storage extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         @PfnNo int block = k.calls.block(mm);
+        // The block still holds ordinary data, which must migrate away first.
         if (!k.storage.empty(block)) {
             return ResultCode.rejected(Rejection.BLOCK_IN_USE);
         }
         @PfnNo int pfn = k.calls.page(mm);
         @PfnNo int next = k.storage.nextBlock(pfn, block);
         if (next != Ids.NO_PFN) {
+            // Go on to the next block, with no failed attempts so far.
             k.calls.reserveNext(mm, next, /* tries= */ 0);
             return ResultCode.OK;
         }
         // That was the last block, so the folio now has its tag storage.
         k.storage.finish(pfn);
         if (k.calls.allocating(mm)) {
-            // TaggedAlloc began this reservation, for a folio that is not mapped yet.
+            // This reservation was begun not by reserve(), but by a fault that has allocated a new tagged folio (class
+            // TaggedAlloc). That fault now maps its folio.
             k.mapping.mapNewFolio(mm, k.calls.va(mm), pfn, /* mte= */ true);
         } else {
             k.release.put(pfn);
@@ -175,8 +195,9 @@ public class Storage extends KernelPath {
 
     /**
      * Fails an attempt to reserve a tag storage block. A busy block is tried again, up to {@link Calls#MAX_TRIES}
-     * times. After that, or for any other cause, the reservation is rolled back. A new folio is then freed, and a
-     * mapped folio with a busy block is isolated, so that it can migrate to a frame with tag storage.
+     * times. After that, or for any other cause, the reservation is rolled back. If the reservation was for a newly
+     * allocated folio, that folio is freed. If it was for a mapped folio and the block stayed busy, a migration of the
+     * folio begins, to frames that can get tag storage.
      *
      * @param why {@link #BUSY}, {@link #SIGNAL} or {@link #NOMEM}
      */
@@ -186,13 +207,15 @@ public class Storage extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         @PfnNo int block = k.calls.block(mm);
+        // A block that holds no data cannot be busy.
         if (why == BUSY && k.storage.empty(block)) {
             return ResultCode.rejected(Rejection.CANNOT_FAIL);
         }
         @PfnNo int pfn = k.calls.page(mm);
         int failedTries = k.calls.tries(mm) + 1;
         if (why == BUSY && shouldRetry(failedTries)) {
-            // The cap matters only if a subclass retries for ever: it keeps the number of states finite.
+            // Stay at this block and count the attempt. Math.min matters only for a buggy subclass that retries for
+            // ever: the counter must stay bounded, so that the checker has a finite number of states to explore.
             k.calls.reserveNext(mm, block, Math.min(failedTries, Calls.MAX_TRIES - 1));
             return ResultCode.failed(Errno.EAGAIN);
         }
@@ -217,18 +240,24 @@ public class Storage extends KernelPath {
         k.release.put(pfn);
     }
 
+    /** Whether a busy block is tried again after this many failed attempts. */
     protected boolean shouldRetry(int tries) {
         return tries < Calls.MAX_TRIES;
     }
 
-    /** Rolls back the reservation, as {@code reserve_tag_storage} does at its label {@code out_error}. */
+    /**
+     * Rolls back the reservation, as {@code reserve_tag_storage} does at its label {@code out_error}. {@code why} is
+     * passed only for the use of subclasses.
+     */
     protected void abort(@PfnNo int pfn, int why) {
         k.storage.abort(pfn);
     }
 
     /**
-     * Starts {@code migrate_pages} for a folio that cannot get tag storage. Returns EBUSY once isolated, EAGAIN if
-     * isolation fails, or EFAULT (a signal) if pinned.
+     * Begins to migrate a folio that cannot get tag storage where it is. The faulting access cannot go on yet, so the
+     * result is always a failure, whose errno tells what has happened. EBUSY means that migration has locked the folio.
+     * EAGAIN means that it could not, so the fault is repeated. EFAULT means that the folio is pinned and cannot move,
+     * so the process gets a signal.
      */
     private long isolateForMigration(@PfnNo int pfn) {
         if (isPinned(pfn)) {
@@ -245,7 +274,10 @@ public class Storage extends KernelPath {
 
     // ---- evacuate
 
-    /** Starts migrating a page that cannot be tagged: it is tag storage, or outside all tag regions. */
+    /**
+     * Begins to migrate a page whose frame can never have tags. Either the frame is itself tag storage that was lent
+     * out for data, or the hardware has no tag storage for it.
+     */
     public long evacuate(int mm, @VpnNo int va) {
         Rejection rejection = requireFaultOnAccess(mm, va);
         if (rejection != null) {
@@ -257,7 +289,10 @@ public class Storage extends KernelPath {
 
     // ---- pin
 
-    /** {@code pin_user_pages} without {@code FOLL_LONGTERM}. */
+    /**
+     * {@code pin_user_pages} without {@code FOLL_LONGTERM}. The step belongs here because such a pin leaves the page
+     * where it is, even in a lent block, which then cannot be emptied.
+     */
     public long pin(int mm, @VpnNo int va, boolean write) {
         return pin.pinShortTerm(mm, va, write);
     }

@@ -18,18 +18,26 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * length and {@code size} the new one, in pages. If the VMA shrinks, the pages beyond {@code size} are its
  * <em>truncated tail</em>.
  *
- * <p>A move takes several steps, between which {@code k.calls} holds its arguments:
+ * <p>A move takes several steps, between which {@code k.calls} holds its arguments: the old address {@code va}, the new
+ * address {@code to}, {@code len} and {@code size}. It also holds {@code next}, the next PTE to move, which is
+ * {@link Ids#NO_VPN} until the third step begins. The steps are:
  *
  * <ol>
  *   <li>{@link #mremap} removes the VMAs of the destination and of the truncated tail.
- *   <li>Each {@link #clear} zaps one of their PTEs. After the last, the VMA is created at the destination.
- *   <li>Each {@link #movePte} moves one PTE or swap entry. After the last, the old VMA is removed.
+ *   <li>Each {@link #clear} zaps one PTE in those two ranges. When none is left, the new VMA is created.
+ *   <li>Each {@link #movePte} moves one PTE or swap entry. When none is left, the old VMA is removed.
  * </ol>
  *
  * <p>If a page table cannot be allocated, the call rolls back: it moves the PTEs back in the same way.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class Mremap extends KernelPath {
     public Mremap(Core k) {
@@ -48,6 +56,7 @@ public class Mremap extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         if (to != Ids.NO_VPN) {
+            // Move the VMA. There is a truncated tail only if len - size is positive.
             splitHuge(mm, va, len, size, to);
             removeVmas(mm, to, size);
             removeVmas(mm, va + size, len - size);
@@ -55,13 +64,16 @@ public class Mremap extends KernelPath {
             k.calls.move(mm, va, len, to, size, Ids.NO_VPN, /* back= */ false);
             startIfClear(mm);
         } else if (size < len) {
+            // Shrink in place: begin a munmap of the truncated tail.
             k.zap.begin(mm, Ids.vpn(va + size), Ids.vpn(va + len - 1), ZapReason.MUNMAP);
         } else {
+            // Grow in place: extend the VMA by size - len pages.
             addVmas(mm, va + len, size - len, va, len);
         }
         return ResultCode.OK;
     }
 
+    /** Checks the preconditions of {@link #mremap}. */
     private @Nullable Rejection guard(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
         Rejection rejection = k.guards.canBeginRangeCall(mm, va, len);
         if (rejection != null) {
@@ -80,12 +92,14 @@ public class Mremap extends KernelPath {
             return null;
         }
         int fileOffset = k.mms.offset(mm, va);
+        // A shared VMA maps the shmem file, and must not grow beyond its end. A private VMA has the offset -1.
         if (fileOffset >= 0 && !k.guards.inFile(fileOffset, size)) {
             return Rejection.OUT_OF_RANGE;
         }
-        // The pages that are kept must be one VMA. In a private VMA (offset -1) only the flags must agree, and
-        // vmaRunLength counts the leading pages for which they do. The loop checks the remaining pages.
+        // The pages that are kept must all belong to one VMA.
         int keptPages = Math.min(len, size);
+        // The loop compares each page with the first. To save time in a private VMA, it skips the leading pages that
+        // have equal flags, which vmaRunLength counts. In a shared VMA it must also compare the file offsets.
         int knownInVma = fileOffset < 0 ? k.mms.vmaRunLength(mm, va, keptPages) : 1;
         for (int i = va + knownInVma; i < va + keptPages; i++) {
             if (!inSameVma(mm, va, Ids.vpn(i))) {
@@ -101,7 +115,10 @@ public class Mremap extends KernelPath {
         return null;
     }
 
-    /** Whether {@code page} is in the same VMA as the earlier page {@code va}. */
+    /**
+     * Whether {@code page} is in the same VMA as the earlier page {@code va}. The model stores VMA flags for each page,
+     * so this means that the flags are equal and, in a shared VMA, that the file offsets run on.
+     */
     private boolean inSameVma(int mm, @VpnNo int va, @VpnNo int page) {
         int fileOffset = k.mms.offset(mm, va);
         if (k.mms.vma(mm, page) != k.mms.vma(mm, va)) {
@@ -114,6 +131,7 @@ public class Mremap extends KernelPath {
     /** Splits PMD mappings that cross a range boundary or would be misaligned at the destination. */
     protected void splitHuge(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
         @VpnNo int last = Ids.vpn(va + Math.min(len, size) - 1);
+        // Split at the ends of the destination, of the old range, and of the part of the old range that is kept.
         k.pmd.splitAcross(mm, to, Ids.vpn(to + size - 1));
         k.pmd.splitAcross(mm, va, Ids.vpn(va + len - 1));
         k.pmd.splitAcross(mm, va, last);
@@ -127,13 +145,16 @@ public class Mremap extends KernelPath {
         }
     }
 
+    /**
+     * Removes the VMAs of {@code count} pages, and leaves their PTEs. Does nothing if {@code count} is not positive.
+     */
     private void removeVmas(int mm, int first, int count) {
         k.mms.removeVmas(mm, first, count);
     }
 
     /**
-     * Maps an empty range with the VMA flags of page {@code template}. File offsets start {@code distance} pages after
-     * that page's.
+     * Gives {@code count} unmapped pages from {@code first} the VMA flags of the page {@code template}. In a shared VMA
+     * the page {@code first} gets the file offset of {@code template} plus {@code distance}, and the others follow it.
      */
     private void addVmas(int mm, int first, int count, @VpnNo int template, int distance) {
         int fileOffset = k.mms.offset(mm, template);
@@ -200,6 +221,7 @@ public class Mremap extends KernelPath {
         if (!k.calls.is(mm, CallKind.MOVING) || k.calls.next(mm) == Ids.NO_VPN) {
             return ResultCode.rejected(Rejection.NO_SUCH_CALL);
         }
+        // A rollback moves the PTEs to page tables that exist already, so it allocates none.
         if (tableFails && k.calls.rollingBack(mm)) {
             return ResultCode.rejected(Rejection.CANNOT_FAIL);
         }
@@ -221,12 +243,13 @@ public class Mremap extends KernelPath {
     }
 
     protected void moveOnePte(int mm, @VpnNo int from, @VpnNo int to) {
-        // Core mm does not know PTE_CONT, so it may copy that bit to the new address. The arch code must strip it.
+        // arm64 sets PTE_CONT on a group of PTEs that share a TLB entry. Core mm does not know this bit, so it may pass
+        // the bit on to the new address. Do that here too, to test that the arch code removes it.
         boolean cont = PteCodec.isCont(k.mms.pte(mm, from));
         long cleared = k.mms.clearPte(mm, from);
         long pte = cont ? PteCodec.withCont(cleared) : cleared;
         k.mms.setPte(mm, to, pte);
-        // Note that a page pinned at the old address is no longer mapped there.
+        // If a page was pinned through the old address, record that this address no longer maps it.
         k.mms.displacePin(mm, from);
         k.arch.movePte(mm, from, to, pte);
     }
@@ -234,11 +257,15 @@ public class Mremap extends KernelPath {
     /** Starts to roll back a partial move, as a move in which source and destination have changed places. */
     protected void rollBack(int mm) {
         @VpnNo int from = k.calls.to(mm);
+        // Record the call again with the two addresses swapped and the two lengths swapped.
         k.calls.move(mm, from, k.calls.size(mm), k.calls.va(mm), k.calls.len(mm), from, /* back= */ true);
         proceed(mm, from);
     }
 
-    /** Advances to the next PTE to move, or removes the source VMAs and ends the call. */
+    /**
+     * Records the first non-empty PTE at or after the address {@code at} as the next to move. If there is none, removes
+     * the old VMA and ends the call.
+     */
     public void proceed(int mm, int at) {
         @VpnNo int from = k.calls.va(mm);
         int len = k.calls.len(mm);
