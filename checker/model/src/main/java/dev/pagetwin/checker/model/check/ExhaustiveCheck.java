@@ -48,7 +48,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>preset</em> is a small, named machine configuration with a set of operations.
  *
  * <ol>
- *   <li>Each preset is fitted to the design, and becomes a {@link Question}, which describes one search.
+ *   <li>Each preset takes over the design's settings for when tags are saved and zeroed. The preset then becomes a
+ *       {@link Question}, which describes one search.
  *   <li>The searches run one after the other, on threads or on a cluster, up to the first failure. Each gives one row
  *       of the report.
  *   <li>A failure is written as a counterexample. Otherwise the summary says what was and was not tested.
@@ -57,14 +58,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param design the scheme for managing memory tags that is under test
  * @param compare what is compared after each step
  * @param wanted the seeded (deliberately planted) bug to look for, or null for any divergence
- * @param presets the names of the presets; if empty, the wanted bug's preset is searched or, without such a bug, all
- *     presets that are small enough
+ * @param presets the names of the presets. If the list is empty, the default is the preset of the wanted bug. If no bug
+ *     is wanted either, the default is all presets that are small enough
  * @param specOnly whether to search the specification alone, without the design
  * @param symmetry whether to treat states as one if they differ only in the numbering of processes, pages or slots.
  *     Ignored if the design is not known to allow that
  * @param depth the maximum number of steps
  * @param maxStates the limit on states. Once a search has found more, it starts no further level of depth
- * @param table the file for the table of results, or null
+ * @param table the file for the table of results, or null. A later command reuses the rows of an interrupted command
  */
 public record ExhaustiveCheck(
         Design design,
@@ -109,11 +110,13 @@ public record ExhaustiveCheck(
                 .result();
     }
 
-    /** The result of all searches, with the broken rules that fail no step but ask for a human's review. */
-    private record Searched(RunResult result, List<String> rulesForReview) {}
+    /** The result of all searches.
+     *
+     * @param rulesForReview the advisory rules that the design has broken. Breaking them is no failure, but a human should look at it */
+    private record SearchOutcome(RunResult result, List<String> rulesForReview) {}
 
     /** Runs the searches, and builds the report from their results. */
-    private Searched search(
+    private SearchOutcome search(
             List<Question> questions,
             Explorer explorer,
             @Nullable Remote remote,
@@ -122,7 +125,8 @@ public record ExhaustiveCheck(
             FailureWriter writer,
             RunContext context) {
         Throughput throughput = new Throughput();
-        // On pagetwin's own reference design, without a seeded bug, each operation that a preset enables must run.
+        // The reference design is pagetwin's own correct implementation. When it runs without a seeded bug, each
+        // operation that a preset enables must run at least once.
         boolean requiresEveryOperation = wanted == null && design == Designs.reference();
         TableFile tableFile = table == null ? null : new TableFile(table, design, requiresEveryOperation);
         Function<Question, ExplorationResult> searcher = question -> {
@@ -160,8 +164,8 @@ public record ExhaustiveCheck(
                 verbose ? report.lines() : summary(report, tableNotes),
                 report.conclusion(),
                 report.json(),
-                last -> RunPages.of(report, Failures.link(cex), throughput).html(last));
-        return new Searched(result, report.forReview());
+                verdictLine -> RunPages.of(report, Failures.link(cex), throughput).html(verdictLine));
+        return new SearchOutcome(result, report.forReview());
     }
 
     /**
@@ -179,6 +183,8 @@ public record ExhaustiveCheck(
             if (row == null) {
                 row = searcher.apply(question);
                 if (tableFile != null) {
+                    // The table also lists the presets that are still to be searched, in case the command is
+                    // interrupted.
                     tableFile.add(row, presetNamesFrom(rows.size() + 1, questions));
                 }
             }
@@ -193,15 +199,17 @@ public record ExhaustiveCheck(
     /** The results that decide the verdict. Writes the counterexample, if there is one. */
     private List<TestResult> testResults(
             ExploreReport report, @Nullable Counterexample cex, FailureWriter writer, RunContext context) {
+        // withRemedy() adds the design's advice on how to get its untested parts tested.
         List<TestResult> tests = new ArrayList<>(DesignCoverage.withRemedy(report.tests(), design));
         if (cex != null) {
-            tests.add(writer.write(cex, design, List.of()));
+            tests.add(writer.write(cex, design, /* notes= */ List.of()));
         }
         // The baseline lists the failures that the user accepts. The states beyond such a failure stay untested.
         boolean stoppedAtKnownFailure = tests.stream()
                 .anyMatch(test -> test.isNewFailure() && context.baseline().accepts(test.signature()));
         if (stoppedAtKnownFailure) {
             tests.add(ModelVerdicts.judge(
+                    // Gaps stands for something that was not tested, which rules out a pass.
                     new Gaps("search", "an exhaustive search cannot continue past a known failure")));
         }
         return tests;
@@ -213,12 +221,14 @@ public record ExhaustiveCheck(
         Scope scope = new Scope(describeTested(rows));
         if (rows.stream().anyMatch(row -> row.failing() != null)) {
             List<String> lines = new ArrayList<>(scope.lines());
+            // A failure of the specification alone has no counterexample file, so its steps are printed here.
             lines.addAll(report.traceOfSpecification());
             return lines;
         }
         scope.add(Heading.REVIEW, DesignCoverage.needingReview(report.forReview()))
                 .add(Heading.NOTE, otherChoices(rows))
                 .add(Heading.NOTE, tableNotes)
+                // This command runs a model, and never Linux's own code.
                 .add(Heading.NOT_TESTED, Scope.LINUX)
                 .add(Heading.NOT_TESTED, "larger machines, and other combinations of features")
                 // Reservations are the parts of the design that were not checked.
@@ -229,6 +239,8 @@ public record ExhaustiveCheck(
         if (!report.neverRan().isEmpty()) {
             scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(3, report.neverRan()));
         }
+        // The summary must stay short. It leaves room for the verdict and one other line, and refers to --verbose for
+        // the rest.
         return scope.linesAbove(report.conclusion(), /* otherLines= */ 1, "--verbose");
     }
 
@@ -257,6 +269,7 @@ public record ExhaustiveCheck(
         Set<String> goals = new TreeSet<>();
         for (ExplorationResult row : rows) {
             Widening widening = row.question().preset().widening();
+            // wideStates() counts the states that are in that situation, and goal() describes the situation.
             if (widening != null && row.wideStates() > 0) {
                 goals.add(widening.goal());
             }
@@ -269,25 +282,28 @@ public record ExhaustiveCheck(
     }
 
     /**
-     * Runs the searches as one part of a JUnit suite that also has a random search. The design's {@code @Sometimes}
-     * conditions are left to the random search, since they may need other presets. If the design has infinitely many
+     * Runs the searches as one part of a JUnit suite that also has a random search. If the design has infinitely many
      * states, or its state cannot be copied, this part is skipped.
+     *
+     * <p>A design can declare {@code @Sometimes} conditions, which some test must reach. They may need other presets,
+     * so only the random search judges them.
      */
     public RunResult runBesideSearch(FailureWriter writer, RunContext context) {
         List<Question> questions;
         try {
-            // A "trusting" search is faster. It skips the invariants wherever they would only test the specification.
-            // It then cannot count how often their preconditions held, but a JUnit test does not print those counts.
+            // A "trusting" search assumes that the specification is correct, and saves time by not checking the
+            // specification's own invariants. It loses some statistics, which a JUnit test does not print anyway.
             questions = questions().stream()
                     .map(question -> question.trusting(true))
                     .toList();
         } catch (Unsupported limit) {
+            // Report the design's untested parts, and why this search was skipped.
             List<TestResult> tests = new ArrayList<>(DesignCoverage.gaps(design));
             tests.add(ModelVerdicts.judge(new Inapplicable("exhaustive search", String.valueOf(limit.getMessage()))));
             return new RunResult(tests, List.of());
         }
         Options options = Options.defaults();
-        Searched searched = search(
+        SearchOutcome outcome = search(
                 questions,
                 new Explorer(options),
                 /* remote= */ null,
@@ -295,14 +311,15 @@ public record ExhaustiveCheck(
                 /* verbose= */ false,
                 writer,
                 context);
-        RunResult result = searched.result();
+        RunResult result = outcome.result();
         List<TestResult> tests = result.tests().stream()
                 .filter(test -> !test.name().equals(ExploreReport.SOMETIMES))
                 .toList();
         // A test prints only the conclusion, so the conclusion must also name the rules that need review.
         List<String> parts = new ArrayList<>();
+        // The conclusion of a pass can stay. Otherwise count the results anew, without the @Sometimes result.
         parts.add(result.verdict() == Verdict.PASS ? result.conclusion() : new RunResult(tests, List.of()).counts());
-        parts.addAll(DesignCoverage.needingReview(searched.rulesForReview()));
+        parts.addAll(DesignCoverage.needingReview(outcome.rulesForReview()));
         return new RunResult(tests, List.of(), String.join("; ", parts), /* json= */ null, /* html= */ null);
     }
 
@@ -328,9 +345,12 @@ public record ExhaustiveCheck(
         List<Preset> applying = DesignPresets.applying(selectedPresets(), design);
         List<Preset> toSearch = specOnly || wanted != null ? applying : DesignPresets.onEachCpu(applying, design);
         for (Preset preset : toSearch) {
+            // Both variants take over the design's settings. forExhaustiveSearch() also changes the values that
+            // programs store, so that all four bits of a tag are tested.
             Preset fitting = wanted == null
                     ? DesignPresets.forExhaustiveSearch(preset, design)
                     : DesignPresets.fitting(preset, design);
+            // A question without a design searches the specification alone.
             Question question = Question.all(fitting, specOnly ? null : design, usesSymmetry())
                     .comparing(compare)
                     .within(depth)
@@ -344,6 +364,7 @@ public record ExhaustiveCheck(
         }
         boolean isUnlimited = depth == Question.ANY && maxStates == Long.MAX_VALUE;
         if (isUnlimited) {
+            // This throws if the design has infinitely many states, since the search would never end.
             design.checkFinite();
         }
         return questions;
@@ -353,9 +374,9 @@ public record ExhaustiveCheck(
      * Returns the seeded bug if the search should stop only at that bug's failure. Returns null if it should stop at
      * any failure.
      *
-     * <p>A search for a seeded bug normally ignores other failures. The exception is a bug that is recorded as a wrong
-     * result of a step. That bug first shows as a difference of states. The search never goes past a difference, so it
-     * could not reach the wrong result.
+     * <p>A search for a seeded bug normally ignores other failures. The exception is a bug whose expected failure is a
+     * wrong result of a step ({@link Compare#RESULTS}). The design's state differs from the specification's before that
+     * step. A search never continues from a state that differs, so it would never reach the expected failure.
      */
     private @Nullable SeededBug onlyBugToReport() {
         return wanted == null || wanted.compare() == Compare.RESULTS ? null : wanted;
@@ -368,7 +389,8 @@ public record ExhaustiveCheck(
         String bugId = bug == null ? null : bug.id();
         return new PairModelSource(
                 question.preset().name(),
-                specOnly ? null : name,
+                /* design= */ specOnly ? null : name,
+                // The preset takes over this design's settings, even if the specification is searched alone.
                 name,
                 question.symmetry(),
                 question.depth(),
@@ -396,7 +418,10 @@ public record ExhaustiveCheck(
         return notes;
     }
 
-    /** A note if the design is correct, but has made other choices than the reference implementation. */
+    /**
+     * A note if some steps of the design differ from the reference implementation's, in ways that the specification
+     * allows.
+     */
     private static List<String> otherChoices(List<ExplorationResult> rows) {
         long differing = rows.stream().mapToLong(ExplorationResult::differing).sum();
         return differing == 0
@@ -425,6 +450,7 @@ public record ExhaustiveCheck(
         if (failing == null || design == null) {
             return null;
         }
+        // The failing steps are already a shortest run. Hunt simplifies and describes them.
         return Hunt.shortest(design, last.compare(), wanted, last.question().preset(), failing);
     }
 }

@@ -52,9 +52,10 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The command {@code check} for a design, a scheme for managing memory tags, that runs in this process. A <i>seeded
- * bug</i> is a bug that we have planted in the reference implementation, to see that the checker finds it. The stages
- * are:
+ * Runs the command {@code check} on a design in this process. A <i>design</i> is a scheme for managing memory tags. The
+ * <i>reference implementation</i> is pagetwin's own correct design. A <i>seeded bug</i> is a bug that we have planted
+ * in the reference implementation, to see that the checker finds it. A <i>divergence</i> is a failure: the design
+ * departs from the specification. The stages are:
  *
  * <ol>
  *   <li>Replay the counterexample files.
@@ -91,7 +92,7 @@ public final class RandomCheck {
 
     private final long startNanos = System.nanoTime();
 
-    /** Selects the failures that the search continues past. */
+    /** Selects the known failures, which are reported but do not stop the search. */
     private final Predicate<RandomSearch.Found> isKnown;
 
     /** See {@link #reviewNotes()}. Set while the report is built. */
@@ -101,7 +102,7 @@ public final class RandomCheck {
     private IntSupplier linesOfCaller = () -> 0;
 
     /**
-     * The options that only in-process targets have.
+     * The options of {@code check} that apply only to a design in this process.
      *
      * @param presets names of presets; empty for all that exercise the design
      * @param counterexamples the directory of the user's files to replay, or null
@@ -115,6 +116,7 @@ public final class RandomCheck {
         public static final Settings DEFAULT = new Settings(List.of(), /* counterexamples= */ null, /* verbose= */ false, /* remote= */ null);
     }
 
+    /** Creates a check whose known failures are those in the user's baseline file. */
     RandomCheck(@Nullable Design userDesign, Compare compare, Settings settings, RunContext context) {
         this(
                 userDesign,
@@ -140,8 +142,9 @@ public final class RandomCheck {
     }
 
     /**
-     * Keeps the summary of a PASS short enough for the lines that the caller will add. {@code lines} gives their
-     * number, and is called when the check ends.
+     * Shortens the summary of a PASS, which has a limited number of lines, to leave room for the caller's own lines.
+     *
+     * @param lines gives the number of the caller's lines. It is asked when the check ends
      */
     public void leaveRoomFor(IntSupplier lines) {
         linesOfCaller = lines;
@@ -168,6 +171,7 @@ public final class RandomCheck {
 
     private RunResult runStages() {
         List<Preset> selectedPresets = PresetSelection.of("--preset", settings.presets());
+        // The schedule lists the runs of the search. Its first runs repeat the recorded steps of each seeded bug.
         RunSchedule schedule = new RunSchedule(design, compare, selectedPresets, SeededBugRun.committed());
         // Stage 1: the files.
         Replays replays = replayFiles();
@@ -182,7 +186,7 @@ public final class RandomCheck {
         RandomSearch.Found found = budgeted.run();
         CheckReport.Failure failure = null;
         if (found != null) {
-            // If the shrunk counterexample is still long, this searches again for a shorter counterexample.
+            // A Hunt shrinks the failure. If the result is still long, the Hunt searches for a shorter counterexample.
             failure = shrink(
                     design,
                     compare,
@@ -200,20 +204,24 @@ public final class RandomCheck {
 
         // Stage 5: the report.
         if (failure != null) {
-            // A seeded bug is the reference with one change. If the reference itself is broken, the files of seeded
-            // bugs stop reproducing for the same cause. So they are not listed, and only the last line counts them.
+            // Each seeded bug builds on the reference implementation. If the reference implementation is broken, many
+            // files of seeded bugs stop reproducing, all for that one cause. Drop their results, so that they do not
+            // bury the real failure. The last line of the output still counts them.
             tests.removeAll(replays.notReproduced());
         }
         budgeted.knownFailures()
                 .forEach(signature -> tests.add(ModelVerdicts.judge(new KnownFailure("random test", signature))));
 
         boolean searchedEverything = settings.presets().isEmpty() && failure == null;
+        // Some parts of a design can be called untested only after a search of all presets.
+        List<String> untested = searchedEverything ? DesignCoverage.untestedByFullSearch(design) : design.untested();
         CheckReport report = new CheckReport(
                 design.name(),
                 context.seed(),
                 budgeted.limit(),
                 userDesign == null ? files : withBugRuns(files, schedule, search),
                 schedule.describeStressRuns(search.runs()),
+                // The small cases that the search has tested exhaustively.
                 schedule.describeExhausted(search.runs()),
                 suite == null ? null : suite.summary(),
                 core,
@@ -222,12 +230,15 @@ public final class RandomCheck {
                 search.coverage(),
                 failure,
                 System.nanoTime() - startNanos,
-                context.stop().requested(),
-                searchedEverything ? DesignCoverage.untestedByFullSearch(design) : design.untested());
+                /* interrupted= */ context.stop().requested(),
+                untested);
         return result(report, summary(report, selectedPresets, schedule.leftOut(search.runs())), budgeted.throughput());
     }
 
-    /** Runs the {@link CoreCheck}, unless the user has interrupted the check or asked for a short check. */
+    /**
+     * Runs stage 4, the exhaustive search of the "cores", which are small abstract models of subsystems, unless the
+     * user has interrupted the check or asked for a short check.
+     */
     private CoreReport checkCore(BudgetedSearch search) {
         if (context.stop().requested()) {
             return CoreReport.NONE;
@@ -261,7 +272,8 @@ public final class RandomCheck {
             return scope.lines();
         }
         Set<String> inapplicable = new TreeSet<>(DesignPresets.skipReasons(selectedPresets, design));
-        // Without a design, only the files for a kernel are skipped, and the scope says that no kernel was tested.
+        // Add the reasons why files were skipped. The self-test skips only the files that need a real kernel. It needs
+        // no such line, since the summary already says that no kernel was tested.
         if (userDesign != null) {
             inapplicable.addAll(report.replayed().skips().keySet());
         }
@@ -271,8 +283,9 @@ public final class RandomCheck {
                 .add(Heading.NOT_TESTED, design.reservations())
                 .add(Heading.NOT_TESTED, leftOut)
                 .add(Heading.NOT_TESTED, DesignCoverage.inapplicable(inapplicable))
+                // The probe measures which parts of the design's own code have run.
                 .add(Heading.COVERAGE, design.probe().coverageNotes());
-        // Leave room for the conclusion, and for the caller's lines.
+        // The summary must stay short. Besides the verdict, leave room for one other line and for the caller's lines.
         int otherLines = 1 + linesOfCaller.getAsInt();
         return scope.linesAbove(report.conclusion(), otherLines, "--verbose");
     }
@@ -280,18 +293,23 @@ public final class RandomCheck {
     /** Adds the report's own results to {@link #tests}, and packs them with the summary, the JSON and the HTML page. */
     private RunResult result(CheckReport report, List<String> summary, Throughput throughput) {
         CheckReport.Failure failure = report.divergence();
+        // withRemedy() adds the design's advice on how to get its untested parts tested.
         tests.addAll(DesignCoverage.withRemedy(report.tests(), design));
         List<RunPage.Found> links = Failures.link(failure == null ? null : failure.counterexample());
         return new RunResult(
                 tests,
                 summary,
-                // The conclusion does not mention known failures; the counts do.
+                // The report's conclusion does not mention known failures. An empty conclusion makes the last line
+                // count the tests instead, including the known failures.
                 tests.stream().anyMatch(TestResult::known) ? "" : report.conclusion(),
                 CheckJson.of(report),
-                last -> RunPages.of(report, links, throughput).html(last));
+                verdictLine -> RunPages.of(report, links, throughput).html(verdictLine));
     }
 
-    /** Replays the user's files. Without a design, the project's own files must reproduce their seeded bugs. */
+    /**
+     * Replays the counterexample files in the user's directory. The self-test defaults to pagetwin's own files, each of
+     * which must reproduce its seeded bug.
+     */
     private Replays replayFiles() {
         Path directory = settings.counterexamples();
         if (directory == null && userDesign == null) {
@@ -325,6 +343,7 @@ public final class RandomCheck {
                 skips.merge(reason, 1, Integer::sum);
             }
         }
+        // "held" counts the replays with the expected result. "onTarget" says that they ran on the user's design.
         return new Replayed(
                 files.files() + replayed,
                 /* held= */ files.held() + passed,
@@ -349,8 +368,9 @@ public final class RandomCheck {
     }
 
     /**
-     * Shrinks the suite's failure. If the same steps also fail on the reference implementation, they are shrunk there.
-     * Returns null if the suite has passed.
+     * Shrinks the suite's failure. The suite also runs other designs, which build on the reference implementation. If
+     * the same steps fail on the reference implementation too, the bug is there, and so they are shrunk there. Returns
+     * null if the suite has passed.
      */
     private CheckReport.@Nullable Failure shrinkSuiteFailure(SuiteCheck suite) {
         PlannedRun planned = suite.failed();
@@ -364,12 +384,13 @@ public final class RandomCheck {
                 : shrink(design, compare, ofReference);
     }
 
+    /** Shrinks a failure in the ordinary way, with {@link Hunt#design}, and does not search for a shorter one. */
     private CheckReport.Failure shrink(Design failing, Compare comparison, RandomSearch.Found found) {
         return shrink(failing, comparison, found, hunt -> hunt.design(failing, comparison, found));
     }
 
     /**
-     * Shrinks a failure, writes its counterexample, and puts its result first.
+     * Shrinks a failure, writes its counterexample, and puts its result first in {@link #tests}.
      *
      * @param shrinking makes the counterexample with a {@link Hunt}, which is the shrinker
      */
@@ -382,10 +403,12 @@ public final class RandomCheck {
                         /* max= */ 0);
         try {
             Counterexample cex = shrinking.apply(new Hunt(context.seed(), context.stop()));
+            // The signature is the text by which a baseline file would list this failure.
             String signature = Failures.signature(found.divergence());
             tests.add(0, Failures.writer(context).write(cex, failing, List.of()).withSignature(signature));
             return new CheckReport.Failure(found.preset().name(), cex.id() + Counterexamples.EXTENSION, cex);
         } catch (NotRepeated e) {
+            // The same steps have not failed again, so they cannot be shrunk.
             throw UnshrunkFailure.notRepeated(
                     failing, found.preset().bounds(), comparison, found.ops(), found.divergence());
         }
@@ -412,13 +435,19 @@ public final class RandomCheck {
         return notes;
     }
 
-    /** A note if the design is correct, but has made other choices than the reference implementation. */
+    /**
+     * A note if some steps of the design differ from the reference implementation's, in ways that the specification
+     * allows.
+     */
     private static List<String> otherChoices(Coverage coverage) {
         List<String> differing = coverage.differing();
         return differing.isEmpty() ? List.of() : List.of(DesignCoverage.otherChoices(Phrases.first(3, differing)));
     }
 
-    /** Notes on the broken rules that fail no step, but that a human should review. Empty until {@link #run} ends. */
+    /**
+     * Notes on the advisory rules that the design has broken. Breaking them is no failure, but a human should look at
+     * it. Empty until {@link #run} ends.
+     */
     public List<String> reviewNotes() {
         return reviewNotes;
     }

@@ -38,11 +38,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * timing, page frames and allocations. So this class varies the programs, and blames the patch only if no variant shows
  * the bug on the base. {@link #judge} lists the questions that it asks.
  *
- * <p>A <i>sweep</i> runs one family of variants on the base, until one shows the bug or a budget is spent. Budgets are
- * in the unit of {@link Runner#cost()}. A program's <i>timing</i> is the delay of each race and the <i>fail-nth</i> of
- * each call, which says which of its allocations is made to fail. A <i>nearby program</i> differs by one edit, such as
- * an added call. A failure's <i>source</i> is the oracle, or check, that has found it. Its <i>title</i> is a short
- * description by which failures are matched. A failure is <i>sensitive</i> if it could be a security bug.
+ * <p>A <i>sweep</i> runs one family of variants on the base, until one shows the bug or a budget is spent. Budgets
+ * limit the work on the kernel, which {@link Runner#cost()} counts in average calls. A program's <i>timing</i> is the
+ * delay of each race and the <i>fail-nth</i> of each call, which says which of its allocations is made to fail. A
+ * <i>nearby program</i> differs by one edit, such as an added call.
+ *
+ * <p>A failure's <i>source</i> is the check that has found it; the source is <i>in the kernel</i> if its failures name
+ * a kernel function, as a crash does. A failure's <i>title</i> is a short description by which failures are matched,
+ * such as {@code WARNING in unuse_pte}. A failure is <i>sensitive</i> if it could be a security bug. The <i>leak
+ * check</i> repeats the programs, and reads the kernel's counters in between.
  *
  * <p>The judgement is {@link Known} if the base has the bug, {@link New} if the patch is to blame, and
  * {@link Unconfirmed} if the runs prove neither.
@@ -81,8 +85,13 @@ final class BaseInquiry {
     /** The features of the patched kernel. */
     private final Capabilities kernel;
 
-    /** The bugs that the base is known to have. The inquiry adds each bug that it sees on the base. */
-    private final BaseKnowledge known;
+    /**
+     * The bugs that the base is known to have. A bug is <i>confirmed</i> once it has been seen on the base;
+     * otherwise it is only listed in a file. A known bug <i>covers</i> a finding if the titles are equal and the
+     * program uses all features that the bug needs. <i>Resembling</i> is weaker: the titles are equal, but the program
+     * may lack a feature.
+     */
+    private final BaseKnowledge baseBugs;
 
     private final Stop stop;
 
@@ -93,7 +102,7 @@ final class BaseInquiry {
     private final Finding trimmed;
 
     /** How often the leak counters are read in a run of a variant; 0 if the failure needs no leak check. */
-    private final int readings;
+    private final int leakReadings;
 
     /** The log of the questions so far, with their answers. */
     private final List<Attempt.OnBase> attempts = new ArrayList<>();
@@ -101,15 +110,15 @@ final class BaseInquiry {
     /** Whether another timing of the programs has shown a possible security bug of the base. */
     private boolean timingHarmsBase;
 
-    BaseInquiry(Runner tested, Runner base, Capabilities kernel, BaseKnowledge known, Stop stop, Finding finding) {
+    BaseInquiry(Runner tested, Runner base, Capabilities kernel, BaseKnowledge baseBugs, Stop stop, Finding finding) {
         this.tested = tested;
         this.base = base;
         this.kernel = kernel;
-        this.known = known;
+        this.baseBugs = baseBugs;
         this.stop = stop;
         this.finding = finding;
         this.trimmed = finding.cut();
-        this.readings = trimmed.leakReadingsNeededOn(tested);
+        this.leakReadings = trimmed.leakReadingsNeededOn(tested);
     }
 
     /**
@@ -128,19 +137,20 @@ final class BaseInquiry {
         return new TriageResult(judgement, List.<Attempt>copyOf(attempts));
     }
 
+    /** Whether {@link #judge} has found a timing with which the programs show a possible security bug of the base. */
     boolean timingHarmsBase() {
         return timingHarmsBase;
     }
 
     /**
-     * The leak check repeats a program's calls many times, and a known crash of the base may need those repetitions. If
-     * the patched kernel has crashed in the leak check, this gives the base the full number of repetitions too.
+     * The leak check repeats a program's calls many times, and a known crash of the base may need those repetitions.
+     * If the patched kernel has crashed in the leak check, this gives the base the full number of repetitions too.
      */
     private Optional<Judgement> tryMoreRepetitions() {
         Failure failure = finding.failure();
         // Calls count from 1. A failure at call 0 belongs to no call of the program.
-        boolean crashedInLeakCheck = failure.crashed() && failure.call() == 0 && readings != 0;
-        if (!known.covers(finding) || !crashedInLeakCheck) {
+        boolean crashedInLeakCheck = failure.crashed() && failure.call() == 0 && leakReadings != 0;
+        if (!baseBugs.covers(finding) || !crashedInLeakCheck) {
             return Optional.empty();
         }
         Failure onBase = trimmed.runOn(base, Runner.LEAK_READINGS).failure();
@@ -155,8 +165,8 @@ final class BaseInquiry {
 
     /**
      * Whether the base fails on the same programs in another way. The patch is not blamed if the base crashes, or if
-     * the same oracle finds a failure on the base at the same call or earlier. A failure of another oracle makes the
-     * kernels incomparable.
+     * the base's failure {@link #explains} the failure of the patched kernel. If the two failures have different
+     * sources, the kernels cannot be compared. In the remaining case the inquiry goes on.
      */
     private Optional<Judgement> lookForOtherFailure() {
         Failure onBase = baseFailureExceptLeak(trimmed);
@@ -164,14 +174,14 @@ final class BaseInquiry {
             logAttempt(Question.OTHER_FAILURE, Answer.NOT_SHOWN);
             return Optional.empty();
         }
-        if (known.lacksACall(base, finding)) {
+        if (baseBugs.lacksACall(base, finding)) {
             // The base fails only because it does not have one of the calls, which excuses nothing.
             logAttempt(Question.OTHER_FAILURE, Answer.LACKS_A_CALL);
             return Optional.of(new New(finding));
         }
         logAttempt(Question.OTHER_FAILURE, Answer.FAILS);
         if (onBase.crashed() || explains(onBase, finding.failure())) {
-            known.confirm(Signature.of(onBase));
+            baseBugs.confirm(Signature.of(onBase));
             return Optional.of(new Known(finding, Rule.BASE_FAILS_TOO));
         }
         return onBase.source() == finding.failure().source()
@@ -209,6 +219,7 @@ final class BaseInquiry {
     /** Whether the base has the failure with another delay or fail-nth. */
     private Optional<Judgement> tryOtherTimings() {
         int budget = isWorthClearing() ? CLEARING_BUDGET : Timing.BUDGET;
+        // Timing.variants() ends by itself when its budget is spent, so the sweep needs no bound of its own.
         Finding retimed =
                 sweep(Question.OTHER_TIMING, budget, Timing.variants(base, trimmed, budget), this::baseShowsRetimed);
         if (retimed == null) {
@@ -224,7 +235,7 @@ final class BaseInquiry {
      * Whether the base shows the failure in a variant. Also notes if the variant shows any possible security bug there.
      */
     private boolean baseShowsRetimed(Finding variant) {
-        List<Failure> failures = variant.runOn(base, readings).allFailures();
+        List<Failure> failures = variant.runOn(base, leakReadings).allFailures();
         timingHarmsBase |= failures.stream().anyMatch(found -> found.sensitive() && found.kind() != Failure.Kind.LEAK);
         return containsFailure(failures, variant.failure());
     }
@@ -237,6 +248,7 @@ final class BaseInquiry {
         if (!isLeak()) {
             return 0;
         }
+        // Timing.allocations() gives the variants in which another allocation fails.
         return Timing.allocations(runner, leak)
                 .filter(variant -> showsAgain(runner, variant))
                 .count();
@@ -245,13 +257,15 @@ final class BaseInquiry {
     /** Whether the base has the failure when the program starts later and gets other page frames. */
     private Optional<Judgement> tryOtherFrames() {
         if (isLeak()) {
-            // A disturbance adds a program, which could fill a cache. A few readings cannot tell that from a leak.
+            // The variants below run an extra program, which could fill a cache. The short leak check of a variant
+            // would mistake that for the leak.
             return Optional.empty();
         }
         // Each disturbance runs another program first, which shifts the time and the free page frames.
         Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(trimmed));
+        // To "fail alike" is to have the same failure at the same call, and at least as badly.
         Finding disturbed = boundedSweep(
-                Question.OTHER_FRAMES, Timing.BUDGET, variants, variant -> variant.failsAlikeOn(base, readings));
+                Question.OTHER_FRAMES, Timing.BUDGET, variants, variant -> variant.failsAlikeOn(base, leakReadings));
         return disturbed == null ? Optional.empty() : confirmedOnBase(Rule.OTHER_FRAMES);
     }
 
@@ -260,7 +274,7 @@ final class BaseInquiry {
      * matches a known bug of the base.
      */
     private Optional<Judgement> tryOtherSettings() {
-        if (!known.covers(finding)) {
+        if (!baseBugs.covers(finding)) {
             return Optional.empty();
         }
         Stream<Finding> variants = otherSetups().stream()
@@ -289,7 +303,8 @@ final class BaseInquiry {
         setups.add(setup.with(Arg.ZSWAP, !setup.has(Arg.ZSWAP)));
         setups.add(setup.with(Arg.READAHEAD, setup.is(Arg.READAHEAD, "none") ? "vma" : "none"));
         setups.add(setup.with(Arg.MGLRU, !setup.has(Arg.MGLRU)));
-        // A small device is soon half full, and the kernel then frees slots early.
+        // Try each kind of swap device. The kind matters, since the kernel frees swap slots early once a device is half
+        // full, and a small device is soon half full.
         Arg.SWAP.words().forEach(device -> setups.add(setup.with(Arg.SWAP, device)));
         return setups;
     }
@@ -299,9 +314,12 @@ final class BaseInquiry {
         return !isLeak() || (showsAgain(base, variant) && showsAgain(tested, variant));
     }
 
-    /** The base may show a known bug only in the calls after the failure. */
+    /**
+     * Runs the whole program on the base, including the calls after the failure, which the other questions leave out. A
+     * known bug may show on the base only in those later calls.
+     */
     private Optional<Judgement> tryLaterCalls() {
-        if (!known.covers(finding) || trimmed.equals(finding)) {
+        if (!baseBugs.covers(finding) || trimmed.equals(finding)) {
             return Optional.empty();
         }
         boolean failsLater = baseFailureExceptLeak(finding) != null;
@@ -315,8 +333,8 @@ final class BaseInquiry {
      */
     private Judgement tryNearbyPrograms() {
         if (finding.failure().kind() == Failure.Kind.BROKEN_PROMISE) {
-            // A promise is a guarantee of the kernel's ABI. The call that tests it runs in a thread and on a
-            // page of its own, so no other call can change its result.
+            // A promise is a guarantee of the kernel's ABI. The call that tests a promise runs in a thread and on a
+            // page of its own. No other call can change its result, so nearby programs would show nothing new.
             return new New(finding, /* baseCleared= */ !timingHarmsBase);
         }
         Finding failingOnBase = boundedSweep(
@@ -324,28 +342,34 @@ final class BaseInquiry {
         if (failingOnBase != null) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
         }
-        // Nearby programs keep the delays and the fail-nth of the patched kernel, which may miss on the base.
-        boolean ruledOut = sweepFinished(Question.NEARBY_PROGRAMS) && !Timing.affects(trimmed);
+        // Nearby programs keep the timing that fails on the patched kernel, and the base may need another timing. So
+        // the sweep rules out a bug of the base only if the programs have no race and no fail-nth.
+        boolean dependsOnTiming = Timing.affects(trimmed);
+        boolean ruledOut = sweepFinished(Question.NEARBY_PROGRAMS) && !dependsOnTiming;
         if (!ruledOut
-                && known.isConfirmed(finding)
+                && baseBugs.isConfirmed(finding)
                 && finding.failure().source().inKernel()) {
             // The base has a crash with this title, and the sweep was not thorough enough to show that this failure is
             // a different bug.
             return new Unconfirmed(finding, Reason.NEW_PATH_TO_KNOWN_CRASH);
         }
-        // If only the timing of the nearby programs is left to rule out, vary that too.
-        boolean onlyTimingIsLeft = Timing.affects(trimmed) && isWorthClearing() && isCleared();
-        if (onlyTimingIsLeft
-                && boundedSweep(Question.NEARBY_TIMING, CLEARING_BUDGET, nearbyVariants(), this::baseHasBugWhenRetimed)
-                        != null) {
-            return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
+        // To clear a failure that depends on timing, one last sweep must also vary the timing of each nearby program.
+        // That sweep is worth running only if the sweeps so far have left no other reason to keep the failure private.
+        if (dependsOnTiming && isWorthClearing() && isCleared()) {
+            Finding failingWhenRetimed =
+                    boundedSweep(Question.NEARBY_TIMING, CLEARING_BUDGET, nearbyVariants(), this::baseHasBugWhenRetimed);
+            if (failingWhenRetimed != null) {
+                return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
+            }
         }
         return new New(finding, /* baseCleared= */ isCleared());
     }
 
-    /** The nearby programs, each as a variant of the finding. They may borrow calls from the base's known failures. */
+    /**
+     * The nearby programs, each as a variant of the finding. They may borrow calls from the base's known failures.
+     */
     private Stream<Finding> nearbyVariants() {
-        return NearbyPrograms.of(trimmed.program(), known.exampleCalls(finding.failure()), kernel)
+        return NearbyPrograms.of(trimmed.program(), baseBugs.exampleCalls(finding.failure()), kernel)
                 .map(trimmed::with);
     }
 
@@ -353,34 +377,35 @@ final class BaseInquiry {
         if (isWorthClearing()) {
             return CLEARING_BUDGET;
         }
-        return known.resembles(finding) ? NEARBY_BUDGET : SHORT_NEARBY_BUDGET;
+        return baseBugs.resembles(finding) ? NEARBY_BUDGET : SHORT_NEARBY_BUDGET;
     }
 
     /** Whether the failure would stay private unless it is cleared, and its program is short enough to clear it. */
     private boolean isWorthClearing() {
         return finding.failure().sensitive()
-                && known.resembles(finding)
+                && baseBugs.resembles(finding)
                 && trimmed.program().calls().size() <= MAX_CLEARED_CALLS;
     }
 
     /** Whether the sweeps so far leave no reason to keep the failure private. */
     private boolean isCleared() {
-        // A replay tries other timings. So even the counterexample of a harmless failure would show the base's bug.
+        // The command "linux replay" tries other timings of a published program. It would then show the base's security
+        // bug, even if the failure of the patched kernel is harmless.
         if (timingHarmsBase) {
             return false;
         }
-        if (!finding.failure().sensitive() || !known.resembles(finding)) {
+        if (!finding.failure().sensitive() || !baseBugs.resembles(finding)) {
             return true;
         }
-        boolean timingIsRuledOut = !Timing.affects(trimmed) || allTimingsWereSwept();
+        boolean timingIsRuledOut = !Timing.affects(trimmed) || noTimingSweepWasCutShort();
         return timingIsRuledOut && sweepFinished(Question.NEARBY_PROGRAMS);
     }
 
     /**
-     * Whether the timing sweeps were complete. They vary only the last program, so the finding must have no earlier
-     * programs.
+     * Whether the timing sweeps that have run so far were complete. They get the budget for that only if the failure is
+     * worth clearing. They vary only the failing program, so no other program may have to run before it.
      */
-    private boolean allTimingsWereSwept() {
+    private boolean noTimingSweepWasCutShort() {
         return isWorthClearing()
                 && trimmed.earlier().isEmpty()
                 && sweepFinished(Question.OTHER_TIMING)
@@ -395,8 +420,8 @@ final class BaseInquiry {
 
     /**
      * Whether the base has the bug in a nearby program with a slightly shifted timing. A nearby program does not count
-     * if it also fails on the base with its original timing. The previous sweep has run that program, and found its
-     * failure to be a different bug.
+     * if it also fails on the base with its original timing: the previous sweep has seen that failure, and has judged
+     * it to be a different bug.
      */
     private boolean baseHasBugWhenRetimed(Finding nearby) {
         return Timing.nearest(base, nearby).stream().anyMatch(retimed -> baseHasBugIn(retimed.program()))
@@ -405,25 +430,26 @@ final class BaseInquiry {
 
     /** Whether the base shows the bug that is being judged in a nearby program. */
     private boolean baseHasBugIn(Program nearby) {
-        return isSameBugOnBase(nearby) || corruptsSamePageWithOwnCalls(nearby);
+        return isSameBugOnBase(nearby) || baseCorruptsSamePage(nearby);
     }
 
     /**
      * Whether the base gets a wrong value of any kind in the same page, in a nearby program without an added call.
      *
      * <p>The titles need not match here, since the title of a wrong value depends on what the specification allowed.
-     * For example, after {@code MADV_FREE} a lost tag looks like a discarded page, and the data that is still there is
-     * then called wrong.
+     * For example, after {@code MADV_FREE} the kernel may discard a page. A lost tag then looks like a discarded page,
+     * so the check reports the remaining data as wrong, and not the tag as lost.
      */
-    private boolean corruptsSamePageWithOwnCalls(Program nearby) {
+    private boolean baseCorruptsSamePage(Program nearby) {
         Violation.Mismatch withPatch = finding.failure().mismatch();
         if (withPatch == null
                 || !CORRUPTIONS.contains(finding.failure().kind())
                 || nearby.calls().size() > trimmed.program().calls().size()) {
             return false;
         }
-        Outcome outcome = trimmed.with(nearby).runOn(base, /* readings= */ 0);
+        Outcome outcome = trimmed.with(nearby).runOn(base, /* leakReadings= */ 0);
         Failure onBase = outcome.failure();
+        // The outcome names another program if the run has already ended in an earlier program.
         if (onBase == null || !outcome.program().equals(nearby) || !CORRUPTIONS.contains(onBase.kind())) {
             return false;
         }
@@ -436,6 +462,8 @@ final class BaseInquiry {
     /** The page of a wrong value, counted from the start of the address space. */
     private static int absolutePage(Program program, Failure failure, Violation.Mismatch value) {
         Call read = program.calls().get(failure.call() - 1);
+        // The call starts at page "va" of the address space, or at page "off" of a file. The wrong value's page is
+        // counted from that start.
         return read.va() + read.get(Arg.OFF) + value.page();
     }
 
@@ -447,12 +475,11 @@ final class BaseInquiry {
      * and so is stronger evidence. For a crash it is enough if the base needs most of those steps.
      */
     private boolean isSameBugOnBase(Program nearby) {
-        if (!failsWith(base, nearby)
-                || !patchAddsNoLeak(trimmed.with(nearby))
-                || trimmed.with(nearby).repeatedOn(base) == null) {
+        if (!failsWith(base, nearby) || !patchAddsNoLeak(trimmed.with(nearby)) || !repeatsOnBase(nearby)) {
             return false;
         }
         List<Step> steps = trimmed.program().steps();
+        // Count the steps that the patched kernel needs in order to fail, but that the base does not need.
         int neededOnlyWithPatch = 0;
         for (Step step : steps) {
             boolean baseFailsWithoutStep = nearby.steps().contains(step) && failsWith(base, without(nearby, step));
@@ -465,6 +492,12 @@ final class BaseInquiry {
         return finding.failure().source().inKernel() ? baseNeedsMostSteps : baseNeedsAllSteps;
     }
 
+    /** Whether the base fails on a program again, this time with the full leak check. */
+    private boolean repeatsOnBase(Program program) {
+        return trimmed.with(program).repeatedOn(base) != null;
+    }
+
+    /** Returns a program without a step, and without the calls that are undefined once that step is gone. */
     private static Program without(Program program, Step step) {
         List<Step> steps = new ArrayList<>(program.steps());
         steps.remove(step);
@@ -474,7 +507,7 @@ final class BaseInquiry {
     /** Whether a kernel has a failure with this title, at any call of a program. */
     private boolean failsWith(Runner runner, Program program) {
         Finding variant = trimmed.with(program);
-        Outcome outcome = variant.runOn(runner, readings);
+        Outcome outcome = variant.runOn(runner, leakReadings);
         // in() looks for the finding's failure in the outcome, and returns null if it is not there.
         return variant.in(outcome) != null;
     }
@@ -492,6 +525,7 @@ final class BaseInquiry {
      */
     private @Nullable Finding sweep(Question question, int budget, Stream<Finding> variants, Predicate<Finding> shows) {
         long limit = base.cost() + budget;
+        // Noise.decide() tests the variants in turn, until a variant shows the bug or the user interrupts.
         Noise.Decision<Finding> decision =
                 Noise.decide(variants, variant -> Noise.Sighting.of(shows.test(variant)), stop);
         // Noise calls a difference between the kernels "real" if no variant has shown the bug on the base.
@@ -519,7 +553,7 @@ final class BaseInquiry {
 
     /** Whether a kernel has the failure in a variant. A leak of another size is another leak. */
     private boolean showsAgain(Runner runner, Finding variant) {
-        return containsFailure(variant.runOn(runner, readings).allFailures(), variant.failure());
+        return containsFailure(variant.runOn(runner, leakReadings).allFailures(), variant.failure());
     }
 
     /**
@@ -534,8 +568,9 @@ final class BaseInquiry {
     }
 
     /**
-     * Whether a failure of the base accounts for a failure of the patched kernel. The same oracle must have found both,
-     * and the base must fail at the same call or earlier. If the patched kernel has crashed, the base must crash too.
+     * Whether a failure of the base accounts for a failure of the patched kernel. Both failures must have the same
+     * source, and the base must fail at the same call or earlier. If the patched kernel has crashed, the base must
+     * crash too.
      */
     private static boolean explains(Failure onBase, Failure withPatch) {
         return onBase.source() == withPatch.source()
@@ -549,7 +584,7 @@ final class BaseInquiry {
 
     /** Records that the base has the bug, and returns the judgement that excuses the patch. */
     private Optional<Judgement> confirmedOnBase(Rule rule) {
-        known.confirm(Signature.of(finding.failure()));
+        baseBugs.confirm(Signature.of(finding.failure()));
         return Optional.of(new Known(finding, rule));
     }
 

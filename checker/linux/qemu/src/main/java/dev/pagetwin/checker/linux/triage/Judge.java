@@ -36,14 +36,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>Repeat the failure from the initial state. If it does not repeat, it is unconfirmed, unless it is a known bug.
- *   <li>Run the same programs on the base. If that fails alike, the failure is known.
+ *   <li>Run the same programs on the base. If the base <i>fails alike</i>, that is, has the same failure at the same
+ *       call and at least as badly, the failure is known.
  *   <li>Shrink the programs with the {@link Shrinker}, and try the base again.
  *   <li>Try variants of the programs on the base, in a {@link BaseInquiry}. If none shows the bug, it is new.
- *   <li>For a leak, check that it is not just a slab cache that takes long to fill.
+ *   <li>For a leak, check that it is not just a <i>bounded cache</i>: a slab cache that grows for many runs, but then
+ *       stops.
  * </ol>
  *
- * <p>Without a base, the shrunk failure is only looked up in the baseline. A failure that is defined by a comparison
- * with the base goes to {@link Regressions} instead.
+ * <p>Without a base, the shrunk failure is only looked up in the baseline. Some failures count only if the base behaves
+ * differently, so that repeating them takes both kernels. These go to {@link Regressions} instead.
  *
  * <p>The judge also notes whether the programs of a finding <i>harm the base</i>, that is, show a possible security bug
  * there. They might then work against released kernels, and must stay private; see {@link #harmsBase}.
@@ -72,23 +74,26 @@ public final class Judge {
     /** The instructions of the patched kernel that come from the patch; empty if they are not known. */
     private final BitSet changedCode;
 
-    /** The bugs that the baseline lists, and the bugs that the base has shown so far. */
+    /**
+     * The bugs that the baseline <i>lists</i>, and the bugs that are <i>confirmed</i> because the base has shown them.
+     * A bug <i>covers</i> a finding if the titles are equal and the program uses all features that the bug needs.
+     */
     private final BaseKnowledge known;
 
     private final Stop stop;
 
-    /** The result of each {@link BaseInquiry}. Many failures shrink to one program. */
+    /** Caches the result of each {@link BaseInquiry}, since many failures shrink to the same program. */
     private final Map<Finding, TriageResult> inquiries = new HashMap<>();
 
     /**
-     * The findings whose programs show a possible security bug of the base with another timing. A replay tries other
-     * timings, so their counterexamples must stay private.
+     * The findings whose programs show a possible security bug of the base with another timing. The command
+     * {@code linux replay} tries other timings of a counterexample, so these findings must stay private.
      */
     private final Set<Finding> harmfulWhenRetimed = new HashSet<>();
 
     /**
-     * The leaks that have turned out to be a slab cache with a bounded pool. Another program can still really leak from
-     * such a cache, so each later failure is checked again.
+     * The leaks that have turned out to be a bounded cache. Another program can still really leak from the same slab
+     * cache, so {@link #alreadyKnown} measures the growth again for each later leak.
      */
     private final Set<Failure.Identity> boundedCaches = new HashSet<>();
 
@@ -101,8 +106,8 @@ public final class Judge {
      * @param kernel the features of the kernel under test
      * @param base the kernel without the patch, or null
      * @param changedCode the instructions of the patch; empty if they are not known
-     * @param baseline the known bugs. With a base, they excuse no failure that repeats: they only make the judge try
-     *     more variants on the base.
+     * @param baseline the known bugs. With a base, a listed bug does not by itself excuse a failure that repeats. It
+     *     only makes the judge look harder for the failure on the base.
      */
     public Judge(
             Runner tested,
@@ -144,8 +149,8 @@ public final class Judge {
     }
 
     /**
-     * Whether the programs of a finding may show a security bug of the base. A patch can turn a crash into a harmless
-     * failure, so the failure on the patched kernel does not tell.
+     * Whether the programs of a finding may show a security bug of the base. This runs the base, since programs that
+     * fail harmlessly on the patched kernel may still crash the base.
      */
     public boolean harmsBase(Finding finding) {
         Runner unpatched = base;
@@ -158,7 +163,8 @@ public final class Judge {
         if (onBase == null || onBase.kind() == Failure.Kind.LEAK) {
             return false;
         }
-        // After a call that the base does not have, any value can be wrong.
+        // A "sensitive" failure could be a security bug. But if the programs use a call that the base does not have,
+        // wrong values on the base are to be expected, and show no bug.
         return onBase.crashed() || (onBase.sensitive() && !known.lacksACall(unpatched, finding));
     }
 
@@ -178,7 +184,11 @@ public final class Judge {
         return raw.alone().failsAlikeOn(unpatched) ? sameOnBase(raw) : null;
     }
 
-    /** Whether a leak counter that grew in a few runs stops growing in more. That is a cache, and no failure. */
+    /**
+     * Whether a suspected leak is only a cache that was filling, and so no failure. The search has seen a kernel
+     * counter grow over a few runs. It is a cache if that counter includes caches, and the full leak check, which makes
+     * more runs, finds no leak.
+     */
     public boolean isCache(Finding raw) {
         return raw.failure().kind() == Failure.Kind.LEAK
                 && LeakCounter.holdsCaches(raw.failure().subject())
@@ -194,24 +204,27 @@ public final class Judge {
     TriageResult triage(Finding raw, boolean shrink) {
         List<Attempt> log = new ArrayList<>();
         Judgement judgement = decide(raw, shrink, log);
-        boolean sweptTimings = log.stream()
+        boolean inquiryTriedAllTimings = log.stream()
                 .anyMatch(attempt -> attempt instanceof Attempt.OnBase asked
                         && asked.question() == Question.OTHER_TIMING
                         && asked.answer() != Answer.FAILS);
-        // Unless the inquiry has tried all timings without being interrupted, some timing may still harm the base.
-        boolean harmIsOpen = !sweptTimings || stop.requested();
-        if (harmIsOpen && !(judgement instanceof Known)) {
+        // The inquiry looks for harm to the base while it tries other timings. But it may have skipped that question,
+        // stopped at the first timing that fails, or been interrupted. The timings must then be checked here.
+        boolean timingsAreUnchecked = !inquiryTriedAllTimings || stop.requested();
+        if (timingsAreUnchecked && !(judgement instanceof Known)) {
             checkOtherTimingsForHarm(judgement.finding());
         }
         return new TriageResult(judgement, log);
     }
 
     /**
-     * Runs the timings that a replay would try on the base, and notes if any timing shows a possible security bug.
-     * After an interrupt there is no time to check, so the finding is noted as harmful.
+     * Runs the programs on the base with each timing that {@code linux replay} would try. If any timing shows a
+     * possible security bug, the finding is added to {@link #harmfulWhenRetimed}. After an interrupt there is no time
+     * to check, so the finding is noted as harmful.
      */
     private void checkOtherTimingsForHarm(Finding finding) {
         Runner unpatched = base;
+        // Timing affects only programs that have a race or an injected allocation failure.
         if (unpatched == null || !Timing.affects(finding)) {
             return;
         }
@@ -236,11 +249,14 @@ public final class Judge {
                     : new Unconfirmed(raw, Reason.DOES_NOT_REPEAT);
         }
         Judgement judgement = compareWithKnownBugs(found, shrink, log);
-        // A real leak in a race or on an error path also stops growing, once the repetitions miss its window. So a
-        // counter is taken for a cache only if it fills without races and injected failures.
+        // Step 5: is a new leak only a bounded cache? A real leak in a race or on an error path can also stop growing,
+        // because later runs no longer hit the race or the error path. So the test for a bounded cache uses the
+        // programs without their races and injected failures.
         Finding untimed = Timing.withoutTimedEvents(judgement.finding());
         if (judgement instanceof New && fillsBoundedCache(untimed)) {
             boundedCaches.add(found.failure().identity());
+            // The original programs, before shrinking, must not leak either. If they equal "untimed", that has just
+            // been tested.
             if (found.equals(untimed) || slabCacheGrowth(found) != CacheGrowth.CONTINUES) {
                 return new Known(judgement.finding(), Rule.BOUNDED_CACHE);
             }
@@ -278,8 +294,9 @@ public final class Judge {
     }
 
     /**
-     * Whether the slab cache of a leak stops growing after many runs; UNKNOWN for any other failure. The caches of mm's
-     * own objects are never excused in this way, since leaked tags also stop growing once swap slots are reused.
+     * Whether the slab cache of a leak stops growing after many runs; UNKNOWN for any other failure. The answer is also
+     * UNKNOWN for a <i>primary</i> counter, which counts mm's own objects, such as saved tags. A real leak of saved
+     * tags also stops growing once the swap slots are reused, and must not pass for a bounded cache.
      */
     private CacheGrowth slabCacheGrowth(Finding finding) {
         Failure failure = finding.failure();
@@ -287,7 +304,6 @@ public final class Judge {
             return CacheGrowth.UNKNOWN;
         }
         return LeakCounter.named(failure.subject(), kernel.pageSize())
-                // The drift of a "primary" counter is always reported, and never excused.
                 .filter(counter -> counter.slab() && !counter.primary())
                 .map(counter -> tested.growthAfter(counter, finding.programs(), CACHE_FILLING_RUNS))
                 .orElse(CacheGrowth.UNKNOWN);
@@ -304,7 +320,8 @@ public final class Judge {
         if (failsAlikeAndLog(unpatched, found, Question.SAME_PROGRAM, log)) {
             return sameOnBase(found);
         }
-        // If the base has the same wrong value, but not the crash after it, judge that crash instead.
+        // The failure may be a wrong value that is followed by a crash. If the base has the wrong value but does not
+        // crash, only the crash is new. Judge that crash instead.
         Finding crash = found.findNewCrash(tested, unpatched);
         if (crash != null) {
             return decide(crash, shrink, log);
@@ -315,7 +332,9 @@ public final class Judge {
         Finding shrunk = shrink(found, ALL_ARE_WANTED, NONE_LOOKS_KNOWN, log);
         if (failsAlikeAndLog(unpatched, shrunk, Question.SHRUNK_PROGRAM, log)) {
             if (shrunk.failure().source().inKernel() && !runsPatch(unpatched, shrunk)) {
-                // The crash needs none of the calls that run the patch. On the base, those calls merely hid it.
+                // This failure names a kernel function, as a crash does, and the shrunk program causes it on both
+                // kernels without running any changed line. So the bug is old. The longer program has passed on the
+                // base only because its other calls hid the bug there.
                 return sameOnBase(shrunk);
             }
             // Shrinking has turned the failure into a bug that the base has too. Shrink again, and this time reject
@@ -330,7 +349,7 @@ public final class Judge {
     /** Whether the base has the same failure. Logs the result as the answer to {@code question}. */
     private static boolean failsAlikeAndLog(Runner unpatched, Finding finding, Question question, List<Attempt> log) {
         boolean fails = finding.failsAlikeOn(unpatched);
-        log.add(new Attempt.OnBase(question, 0, fails ? Answer.FAILS : Answer.NOT_SHOWN));
+        log.add(new Attempt.OnBase(question, /* variants= */ 0, fails ? Answer.FAILS : Answer.NOT_SHOWN));
         return fails;
     }
 
@@ -387,6 +406,7 @@ public final class Judge {
         if (changedCode.isEmpty() || executes(tested, finding, changedCode)) {
             return true;
         }
+        // In the base's image, the changed code is the code of the lines that the patch deletes.
         BitSet deletedCode = unpatched.image().changedCode();
         return !deletedCode.isEmpty() && executes(unpatched, finding, deletedCode);
     }

@@ -42,7 +42,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * with its programs, and a <i>candidate</i> is an edited finding. After an edit, {@link Program#defined} drops the
  * calls that the specification no longer defines.
  *
- * <p>Budgets are in the unit of {@link Runner#cost()}.
+ * <p>A <i>leak check</i> repeats the programs, and reads the kernel's counters in between. The more <i>readings</i> it
+ * takes, the slower and the more reliable it is. Budgets limit the work on the kernel, which {@link Runner#cost()}
+ * counts in average calls.
  */
 public final class Shrinker {
     /** The budget for one failure. */
@@ -52,26 +54,28 @@ public final class Shrinker {
     private static final long BUDGET_IF_KNOWN = 2500;
 
     /**
-     * The budget for a stall. A spinning kernel is slow to emulate until the watchdog ends it, and this allows two such
-     * runs.
+     * The budget for a failure in which the kernel hangs. Each run then lasts until the watchdog ends it, which is
+     * slow. The budget is enough for two runs.
      */
     private static final long BUDGET_IF_STALL = 12_000;
 
     /**
-     * An edit can change the timing, so that a race no longer fails. A program with fewer calls than this is then tried
-     * again with each of {@link #RACE_SHIFTS}.
+     * {@link #adoptWithShiftedRace} retries only programs with fewer calls than this.
      */
     private static final int MAX_RETIMED_CALLS = 40;
 
-    /** How far an edit tends to move the window of a race, in instructions. */
+    /**
+     * The amounts that {@link #adoptWithShiftedRace} adds to a race's delay, which is the number of instructions until
+     * the second thread starts. An edit tends to move the window of a race by about this much.
+     */
     private static final List<Integer> RACE_SHIFTS = List.of(-250, 250, -700, 700, 1800);
 
     /** Only a program with more steps than this is worth {@link #dropWholeCallTypes}. */
     private static final int MANY_STEPS = 24;
 
     /**
-     * The arguments that say where or when a call acts. Resetting them would change the call's meaning, and not
-     * simplify it.
+     * The arguments that say where or when a call acts: its delay, its first page, the page to which it moves memory,
+     * and the child that it forks. Resetting them would change the call's meaning, and not simplify it.
      */
     private static final Set<Arg> WHERE_AND_WHEN = Set.of(Arg.DELAY, Arg.VA, Arg.TO, Arg.CHILD);
 
@@ -120,10 +124,11 @@ public final class Shrinker {
     }
 
     /**
-     * Returns the smallest finding that is reached within the budget, or until {@code stop}. The result reproduces.
+     * Returns the smallest finding that still fails. Shrinking ends early if the budget is spent, or if {@code stop}
+     * signals an interrupt.
      *
      * @param start a finding that repeats
-     * @param wanted a further condition on each smaller finding
+     * @param wanted the caller's veto: a smaller finding that fails is kept only if this predicate accepts it
      * @param looksKnown whether a finding looks like a known bug, which deserves much less work
      */
     public static Finding shrink(
@@ -133,10 +138,10 @@ public final class Shrinker {
             Finding start,
             Predicate<Finding> wanted,
             Predicate<Finding> looksKnown) {
-        int readings = start.leakReadingsNeededOn(runner);
+        int leakReadings = start.leakReadingsNeededOn(runner);
         Function<Finding, @Nullable Finding> runCandidate = candidate -> {
             // in() returns the finding if the run has shown its failure again, and else null.
-            Finding found = candidate.in(candidate.runOn(runner, readings));
+            Finding found = candidate.in(candidate.runOn(runner, leakReadings));
             return found != null && wanted.test(found) ? found : null;
         };
         return new Shrinker(runner, kernel, stop, start, runCandidate, looksKnown).smallest(start);
@@ -222,11 +227,15 @@ public final class Shrinker {
     private boolean attemptIgnoringBudget(List<Program> before, Program edited) {
         Finding candidate = new Finding(before, edited.defined(), failure);
         boolean unchanged = before.equals(earlier) && candidate.program().equals(program);
-        // tried.add() is false for a candidate that has run before.
-        if (unchanged || !canRun(candidate) || !tried.add(candidate.programs())) {
+        if (unchanged || !canRun(candidate) || !markAsTried(candidate)) {
             return false;
         }
         return adoptIfFailing(candidate) || adoptWithShiftedRace(candidate);
+    }
+
+    /** Records that a candidate is about to run. Returns false if it has run before. */
+    private boolean markAsTried(Finding candidate) {
+        return tried.add(candidate.programs());
     }
 
     /** The cost of all runs since shrinking began. */
@@ -250,32 +259,37 @@ public final class Shrinker {
     private boolean canRun(Finding candidate) {
         Program last = candidate.program();
         Call boot = Runner.bootSettings(last.setup());
-        // lacks() names a missing feature, and so is null if the kernel can run the program.
         return !last.calls().isEmpty()
-                && kernel.lacks(last) == null
+                && kernelSupports(last)
                 && candidate.earlier().stream()
                         .allMatch(before -> Runner.bootSettings(before.setup()).equals(boot));
     }
 
+    private boolean kernelSupports(Program checked) {
+        // lacks() returns a feature that the program needs and the kernel does not have, or else null.
+        return kernel.lacks(checked) == null;
+    }
+
     /**
-     * Retries a candidate that did not fail, with other delays in its last race, since an edit shifts the race's
-     * window a little. This is only worth it if the edit shortens a program that is short already.
+     * Retries a candidate that did not fail, with other delays in its last race. An edit shifts the race's window a
+     * little, so the old delay may now miss it. The extra runs are made only if the candidate is short, and is shorter
+     * than the current case. Returns whether a retry was adopted.
      */
     private boolean adoptWithShiftedRace(Finding candidate) {
         List<Call> calls = candidate.program().calls();
-        int lastRace = IntStream.range(0, calls.size())
+        int lastRaceIndex = IntStream.range(0, calls.size())
                 .filter(i -> calls.get(i).has(Arg.RACE))
                 .max()
                 .orElse(-1);
         boolean shorter =
                 calls.size() < program.calls().size() || candidate.earlier().size() < earlier.size();
-        if (lastRace < 0 || calls.size() >= MAX_RETIMED_CALLS || !shorter) {
+        if (lastRaceIndex < 0 || calls.size() >= MAX_RETIMED_CALLS || !shorter) {
             return false;
         }
         for (int shift : RACE_SHIFTS) {
-            int shiftedDelay = calls.get(lastRace).get(Arg.DELAY) + shift;
+            int shiftedDelay = calls.get(lastRaceIndex).get(Arg.DELAY) + shift;
             int delay = Math.max(0, Math.min(Arg.DELAY.max(), shiftedDelay));
-            Program shifted = candidate.program().with(lastRace, call -> call.with(Arg.DELAY, delay));
+            Program shifted = candidate.program().with(lastRaceIndex, call -> call.with(Arg.DELAY, delay));
             if (adoptIfFailing(candidate.with(shifted))) {
                 return true;
             }
@@ -298,8 +312,9 @@ public final class Shrinker {
     }
 
     /**
-     * The errno or the fault with which a call has wrongly failed; empty for any other failure. Shrinking must keep it,
-     * since a wrong EINVAL and a wrong ENOMEM have the same title but are different bugs.
+     * The errno or the fault with which a call has wrongly failed; empty for any other failure. Shrinking must keep
+     * this code, since a wrong EINVAL and a wrong ENOMEM would otherwise count as the same failure, although they are
+     * different bugs.
      */
     private static OptionalLong wrongErrorCode(Failure failure) {
         Violation.Mismatch value = failure.mismatch();
@@ -327,8 +342,8 @@ public final class Shrinker {
             return;
         }
         for (int i = earlier.size() - 1; i >= 0; i--) {
-            // The kernel may notice damage to a swap device only at the next swapoff. So try this program alone, with a
-            // swapoff.
+            // This earlier program may have damaged the swap device, and the kernel may crash only at the next swapoff.
+            // So try this earlier program as the only program, with a swapoff at its end.
             if (failure.crashed() && attempt(List.of(), withFinalSwapoff(earlier.get(i)))) {
                 return;
             }
@@ -342,6 +357,7 @@ public final class Shrinker {
     /** Returns a program that ends with a swapoff of the device that its setup has chosen. */
     private static Program withFinalSwapoff(Program original) {
         List<Call> calls = new ArrayList<>(original.calls());
+        // The setup is itself a Call. as() makes a call of another type with the same arguments, here the device.
         calls.add(original.setup().as(CallType.SWAPOFF));
         return new Program(original.setup(), calls);
     }
@@ -366,15 +382,18 @@ public final class Shrinker {
     }
 
     /**
-     * For a failure that names no call, such as a leak, finds the shortest failing prefix by binary search. Its last
-     * call is the cause, so this then keeps only the calls on that call's pages.
+     * For a failure that names no call, such as a leak, finds the shortest failing prefix of the program by binary
+     * search. The last call of that prefix is the cause. Then drops the calls that cannot have affected the pages of
+     * the cause.
      */
     private void cutAfterCause() {
-        int passingSteps = 0;
-        while (!failureNamesCall() && program.steps().size() - passingSteps > 1) {
-            int middle = (passingSteps + program.steps().size()) / 2;
+        // This is the lower bound of the search. The upper bound is the length of the program itself, since a failing
+        // prefix is adopted as the new program.
+        int longestPassingPrefix = 0;
+        while (!failureNamesCall() && program.steps().size() - longestPassingPrefix > 1) {
+            int middle = (longestPassingPrefix + program.steps().size()) / 2;
             if (!attemptSteps(program.steps().subList(0, middle))) {
-                passingSteps = middle;
+                longestPassingPrefix = middle;
             }
         }
         if (!failureNamesCall() && !program.calls().isEmpty()) {
@@ -396,9 +415,9 @@ public final class Shrinker {
     }
 
     /**
-     * Removes the needless races and injected failures from the calls in a range of indices, since racing calls can
-     * only be dropped together, and both shift the timing. If the program then passes, each half of the range is tried
-     * separately.
+     * Removes the races and injections from the calls with an index in {@code [from, to)}. If the program then passes,
+     * each half of the range is tried separately. This helps later edits: racing calls can only be dropped together,
+     * and races and injections make a failure depend on timing.
      */
     private void dropRacesAndInjections(int from, int to) {
         List<Call> calls = new ArrayList<>(program.calls());
@@ -422,8 +441,8 @@ public final class Shrinker {
     }
 
     /**
-     * Drops the slow calls early. A single slow call would cost as much as all other calls together, in each later
-     * attempt.
+     * Drops the calls that the {@link CallTable} marks as slow. This is done early, because one slow call would cost as
+     * much as all other calls together in each later attempt.
      */
     private void dropSlowCalls() {
         List<Step> steps = new ArrayList<>(program.steps());
@@ -451,8 +470,10 @@ public final class Shrinker {
 
     /**
      * Drops chunks of consecutive steps: halves of the program first, then quarters, and so on down to single steps.
-     * {@code current} gives the program as it is now, and {@code tryShorter} runs a shorter program and adopts it if it
-     * fails.
+     *
+     *
+     * @param current gives the program as it is now, which changes whenever a shorter program is adopted
+     * @param tryShorter runs a shorter program, adopts it if it fails, and returns whether it was adopted
      */
     private void dropSteps(Supplier<Program> current, Predicate<Program> tryShorter) {
         for (int chunk = Math.max(1, current.get().steps().size() / 2); chunk > 0; chunk /= 2) {
@@ -461,6 +482,7 @@ public final class Shrinker {
             while (start < current.get().steps().size()) {
                 List<Step> steps = new ArrayList<>(current.get().steps());
                 steps.subList(start, Math.min(steps.size(), start + chunk)).clear();
+                // If the chunk is dropped for good, the next chunk moves up to the same start.
                 if (!tryShorter.test(Program.of(current.get().setup(), steps))) {
                     start += chunk;
                 }
@@ -472,7 +494,8 @@ public final class Shrinker {
     private void dropMovesAndForks() {
         for (int i = 0; i < program.calls().size(); i++) {
             Call dropped = program.calls().get(i);
-            if (dropped.type() == CallType.FORK || dropped.type().takes(Arg.TO)) {
+            boolean movesPages = dropped.type().takes(Arg.TO);
+            if (dropped.type() == CallType.FORK || movesPages) {
                 List<Call> calls = new ArrayList<>(program.calls());
                 calls.remove(i);
                 calls.subList(i, calls.size()).replaceAll(call -> redirected(call, dropped));
@@ -481,7 +504,10 @@ public final class Shrinker {
         }
     }
 
-    /** Returns a call that uses the source of a dropped fork or move instead of its result. */
+    /**
+     * Adapts a later call to the removal of a fork or a move. A call of the forked child is now made by the parent. A
+     * call on the moved pages now uses their old address.
+     */
     private static Call redirected(Call call, Call dropped) {
         if (dropped.type() == CallType.FORK) {
             return call.mm() == dropped.get(Arg.CHILD) ? call.with(Arg.MM, dropped.mm()) : call;
@@ -495,7 +521,8 @@ public final class Shrinker {
 
     /** Tries the edits that make calls simpler, without dropping any. */
     private void simplify() {
-        // This comes first. Reclaim chooses its own pages, and many settings and mappings matter only for that choice.
+        // Replace reclaim first. Many settings and mappings matter only because they affect which pages reclaim
+        // chooses. Once reclaim is gone, the later edits can remove them.
         replaceReclaimByPageout();
         resetArguments();
         enableMteAtMmap();
@@ -561,7 +588,7 @@ public final class Shrinker {
         return setup.equals(original.setup()) ? original : new Program(setup, original.calls()).defined();
     }
 
-    /** Moves {@code PROT_MTE} from mprotect to mmap. */
+    /** Lets each mmap set {@code PROT_MTE} instead of a later mprotect, which may then become needless. */
     private void enableMteAtMmap() {
         boolean usesMte = program.uses(Arg.MTE);
         attempt(mapSetupAndCalls(call -> switch (call.type()) {
@@ -579,6 +606,7 @@ public final class Shrinker {
             boolean hasShrunk = true;
             while (hasShrunk && i < program.calls().size()) {
                 int index = i;
+                // anyMatch() stops at the first variant that is adopted in place of the call.
                 hasShrunk = simplerVariants(program.calls().get(i)).stream()
                         .anyMatch(call -> attempt(program.with(index, old -> call)));
             }
@@ -605,6 +633,7 @@ public final class Shrinker {
         int half = call.len() / 2;
         Call lowerHalf = call.with(Arg.LEN, call.len() - half);
         Call upperHalf = lowerHalf.with(Arg.VA, call.va() + half);
+        // The value of RACE is the number of following calls that run in a second thread.
         Call withOneRacingCall = call.with(Arg.RACE, Math.min(1, call.get(Arg.RACE)));
         Call ofSimplerType = call.as(CallTable.row(call.type()).simpler());
         calls.addAll(List.of(lowerHalf, upperHalf, withOneRacingCall, ofSimplerType));
@@ -612,8 +641,9 @@ public final class Shrinker {
     }
 
     /**
-     * Sets an argument to its simplest value. For data and tags that is 1, since 0 is what a lost value reads as. A
-     * call that no longer races or gets a signal also loses its delay.
+     * Sets an argument to its simplest value. That is normally its minimum. Stored data and tags become 1 instead,
+     * since a stored 0 could not be told from a lost value. The delay only times a race or a SIGKILL, so a call that
+     * has neither also loses its delay.
      */
     private static Call reset(Call call, Arg arg) {
         boolean isStoredValue = arg == Arg.DATA || arg == Arg.TAG;

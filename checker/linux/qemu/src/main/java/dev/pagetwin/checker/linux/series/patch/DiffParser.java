@@ -33,8 +33,9 @@ final class DiffParser {
     private static final Pattern HUNK = Pattern.compile("@@ -\\d{1,9}(,\\d{1,9})? \\+\\d{1,9}(,\\d{1,9})? @@");
 
     /**
-     * What is left of a damaged hunk header, such as {@code @ -1,3 +1,4}, {@code @@ -} or {@code 3 +1,4 @@}. The
-     * {@code @@} lines of a Coccinelle script have no numbers, and do not match.
+     * What is left of a damaged hunk header. The three alternatives match a header that has lost some marks
+     * ({@code @ -1,3 +1,4}), its end ({@code @@ -}) or its start ({@code 3 +1,4 @@}). The {@code @@} lines of a
+     * Coccinelle script have no numbers, and do not match.
      */
     private static final Pattern HUNK_REMAINS = Pattern.compile("@+ *[-+]?\\d+[, ].*\\d|@@+ *-|[-+\\d, ]*\\d @@");
 
@@ -43,8 +44,8 @@ final class DiffParser {
             "(old|new|new file|deleted file) mode |(rename|copy) (from|to) |(dis)?similarity index |index ");
 
     /**
-     * A line such as {@code index 1a2b3c4..5d6e7f8} that promises hunks, because neither side is an empty file. The two
-     * excluded hashes are those of git's empty blob, in SHA-1 and SHA-256.
+     * A line such as {@code index 1a2b3c4..5d6e7f8}, after which hunks must follow. The pattern excludes git's hashes
+     * of an empty file, in SHA-1 and SHA-256, because creating or deleting an empty file needs no hunk.
      */
     private static final Pattern CONTENT_INDEX = Pattern.compile("index (?!.*\\b(e69de29|473a0f4))");
 
@@ -54,11 +55,11 @@ final class DiffParser {
     /** Any line that names the file of a diff. */
     private static final Pattern FILE_HEADER = Pattern.compile("Index: |diff |--- |\\+\\+\\+ ");
     /** A {@code +++} line whose path has a directory. */
-    private static final Pattern NEW_FILE_HEADER = Pattern.compile("\\+\\+\\+ \\S*/");
+    private static final Pattern PLUS_HEADER_WITH_DIRECTORY = Pattern.compile("\\+\\+\\+ \\S*/");
     /** A command of an ed script or of a plain diff, such as {@code 12,14c12}. */
     private static final Pattern ED_COMMAND = Pattern.compile("\\d+(,\\d+)?[acdi][\\d,]*\\s*$");
 
-    /** The start of a signature, a MIME part or the description of another patch. */
+    /** The start of a signature or a MIME part (both begin with two dashes), or of the description of another patch. */
     private static final Pattern END_OF_DIFF = Pattern.compile("--|From:? |Subject: |commit \\p{XDigit}{7}");
 
     /** The heading of an indented comparison with an earlier version, as git format-patch adds it. */
@@ -67,18 +68,27 @@ final class DiffParser {
     /** Prose that starts with a plus or minus: an item of a list, or a signature such as {@code -Andrew}. */
     private static final Pattern BULLET_OR_NAME = Pattern.compile("[-+] \\w|-\\p{Alpha}+\\s*$");
 
-    /** A line of a diffstat whose path is neither shortened nor renamed. */
+    /**
+     * A line of a diffstat, such as {@code mm/swap.c | 3 ++-}. Group 1 is the path. A shortened or renamed path does
+     * not match.
+     */
     private static final Pattern DIFFSTAT = Pattern.compile(" (\\w[\\w./-]*) +\\| +\\d+ [-+]+\\s*$");
 
-    /** A path in double quotes with C escapes, as git writes unusual names. */
+    /**
+     * A path in double quotes, as git writes unusual names. Between the quotes are ordinary characters, and escapes: a
+     * backslash before an octal code, t, n, a quote or a backslash.
+     */
     private static final String QUOTED = "\"([^\"\\\\]|\\\\[0-3tn\"\\\\])*+\"";
     /** A word of a {@code diff --git} line. */
     private static final Pattern WORD = Pattern.compile(QUOTED + "|\\S+");
 
-    /** A file's name in a header. Only a name that ends in a tab may hold spaces. */
+    /** A file's name in a header. It is quoted, or runs up to a tab and may then hold spaces, or is a single word. */
     private static final Pattern NAME = Pattern.compile(QUOTED + "|\\S[^\t]*(?=\t)|\\S+");
 
-    /** A line of a range-diff or an interdiff: it is indented or blank, or pairs two commits, as "1: ..." does. */
+    /**
+     * A line of a range-diff or an interdiff. It is indented or blank, or it names a commit and starts with "1: " or
+     * "-: ".
+     */
     private static final String COMPARISON_LINE = "(?s)(\\s|\\d+: |-+: ).*";
 
     /** A line with a leading plus or minus, other than a {@code ---} header. */
@@ -97,7 +107,7 @@ final class DiffParser {
         BELOW_HUNK
     }
 
-    /** The whole text, as it was given. */
+    /** The whole text, as it was given. Each character stands for one byte; {@link Git#utf8} decodes a piece of it. */
     private final String original;
     /** The number of the text's first line in the user's file, for messages; 0 if unknown. */
     private final int firstLine;
@@ -137,7 +147,8 @@ final class DiffParser {
             unindent();
             if (current().startsWith("diff --git ")) {
                 readGitHeader();
-            } else if (isAtFileHeader()) {
+            } else if (isAtPlusHeader()) {
+                // A "---" line alone may be prose, so it has been skipped. readFile() looks back at it.
                 readFile();
             } else if (startsWith(COMPARISON)) {
                 skipComparison();
@@ -153,8 +164,8 @@ final class DiffParser {
     }
 
     /** Whether the current line is the {@code +++} line of a diff: it has a directory, or a hunk follows it. */
-    private boolean isAtFileHeader() {
-        return startsWith(NEW_FILE_HEADER)
+    private boolean isAtPlusHeader() {
+        return startsWith(PLUS_HEADER_WITH_DIRECTORY)
                 || (current().startsWith("+++ ") && line(position + 1).startsWith("@@"));
     }
 
@@ -170,6 +181,7 @@ final class DiffParser {
             // A diff without indentation follows, so this one is only quoted in the commit message.
             return;
         }
+        // The indented diff ends at the first line that is not blank and lacks this indentation.
         for (int i = position; i < lines.size() && (line(i).startsWith(indent) || line(i).isBlank()); i++) {
             lines.set(i, line(i).replaceFirst("^" + indent, ""));
         }
@@ -178,7 +190,7 @@ final class DiffParser {
     private boolean hasUnindentedDiffBelow() {
         return lines.stream()
                 .skip(position)
-                .anyMatch(later -> NEW_FILE_HEADER.matcher(later).lookingAt());
+                .anyMatch(later -> PLUS_HEADER_WITH_DIRECTORY.matcher(later).lookingAt());
     }
 
     /**
@@ -189,6 +201,7 @@ final class DiffParser {
         // The words after "diff" and "--git" are the old and the new path.
         WORD.matcher(current()).results().skip(2).map(MatchResult::group).forEach(this::addPath);
         acceptLine();
+        // Without any metadata, the header can only announce changed contents.
         boolean needsContent = !startsWith(GIT_METADATA);
         while (startsWith(GIT_METADATA)) {
             needsContent |= startsWith(CONTENT_INDEX);
@@ -205,6 +218,7 @@ final class DiffParser {
             acceptFileHeader(line(position - 1));
         }
         acceptFileHeader(current());
+        // Move past the +++ line, and past any blank lines after it.
         do {
             position++;
         } while (position < lines.size() && current().isBlank());
@@ -231,13 +245,15 @@ final class DiffParser {
         String name =
                 word.matches(QUOTED) ? word.substring(1, word.length() - 1).translateEscapes() : word;
         if (name.contains("/") && !name.equals("/dev/null")) {
-            paths.add(Git.utf8(name.replaceFirst("^[^/]*/+", "")));
+            String withoutFirstComponent = name.replaceFirst("^[^/]*/+", "");
+            paths.add(Git.utf8(withoutFirstComponent));
         }
     }
 
     /** Reads a hunk, and checks that it has as many old and new lines as its header says. */
     private void readHunk() {
         String expected = "a line of the hunk " + current().strip();
+        // Parse the hunk's header.
         Series.Hunk ranges = Versions.hunk(current());
         int oldLinesLeft = ranges.oldCount();
         int newLinesLeft = ranges.newCount();
@@ -261,8 +277,8 @@ final class DiffParser {
             }
             acceptLine();
         }
-        // If the text ends with equally many old and new lines missing, these may be empty context lines that an editor
-        // has cut off. GNU patch puts them back.
+        // Lines are still missing here only if the text has ended. That is allowed if equally many old and new lines
+        // are missing: they may be empty context lines that an editor has cut off, and GNU patch puts them back.
         if (oldLinesLeft != newLinesLeft) {
             throw unexpected(expected);
         }
@@ -273,7 +289,10 @@ final class DiffParser {
         return current().startsWith("\\");
     }
 
-    /** Puts back the leading space of a context line, which mailers and editors drop before white space. */
+    /**
+     * Puts back the leading space of a context line. Mailers and editors drop that space if the rest of the line is
+     * empty or starts with a tab.
+     */
     private void restoreContextSpace() {
         if (current().isEmpty() || "\t\r\n".indexOf(current().charAt(0)) >= 0) {
             lines.set(position, " " + current());
@@ -298,12 +317,13 @@ final class DiffParser {
         String text = current().strip();
         // A blank line with a leading space may be a context line of the hunk, so it does not count as empty.
         boolean isEmptyLine = text.isEmpty() && !current().startsWith(" ");
+        // A "--- " header also starts with two dashes, but does not end the diff.
         if (startsWith(END_OF_DIFF) && !startsWith(FILE_HEADER)) {
             place = Place.MESSAGE;
         } else if (place == Place.NEXT_TO_HUNK && isEmptyLine) {
             place = Place.BELOW_HUNK;
         } else if (place != Place.MESSAGE && current().matches(ADDED_OR_DELETED_LINE)) {
-            judgeChangeOutsideHunk();
+            checkPlusOrMinusOutsideHunk();
         } else if (text.startsWith("@@ -") || text.matches("Only in \\S+: \\S+")) {
             // An indented hunk header, or a file that diff -r found on one side only.
             strays.add(text);
@@ -315,6 +335,7 @@ final class DiffParser {
     /** Refuses a hunk header that is damaged or has no file, and a {@code ---} line without its {@code +++} line. */
     private void refuseDamagedHeaders() {
         if (startsWith(HUNK)) {
+            // readFile() takes every hunk that follows a file header or another hunk. So this hunk follows neither.
             throw unexpected("a file header or the last line of a hunk before it");
         }
         // Close to a hunk, a weaker likeness to a hunk header is enough to refuse the line.
@@ -337,6 +358,7 @@ final class DiffParser {
     /** Refuses an ed script, a context diff, and a binary diff without its contents. */
     private void refuseOtherFormats() {
         String text = current().strip();
+        // A line such as "12c12" is taken for an ed command only directly after a file's header.
         boolean edScript = startsWith(ED_COMMAND)
                 && FILE_HEADER.matcher(line(position - 1)).lookingAt();
         if (edScript || text.matches(CONTEXT_HUNK)) {
@@ -348,20 +370,23 @@ final class DiffParser {
     }
 
     /**
-     * Handles a line with a leading plus or minus that comes after a hunk. If it is evidently code, the patch is
-     * refused. If it is evidently prose, it is ignored. Otherwise it becomes a stray.
+     * Handles a line with a leading plus or minus that comes after a hunk. The patch is refused if the line is
+     * evidently code, or if no empty line separates it from the hunk. A line that is evidently prose is ignored. Any
+     * other line becomes a stray.
      */
-    private void judgeChangeOutsideHunk() {
-        boolean prose = startsWith(BULLET_OR_NAME);
+    private void checkPlusOrMinusOutsideHunk() {
+        boolean isBulletOrName = startsWith(BULLET_OR_NAME);
+        // In a hunk, a deleted line is often followed by the added line that replaces it.
         boolean startsReplacement =
                 current().startsWith("-") && line(position + 1).startsWith("+");
         boolean followsContext = line(position - 1).matches(CONTEXT_LINE);
+        // Kernel code has a tab directly after the plus or minus.
         boolean isIndentedByTab = current().startsWith("\t", 1);
-        boolean looksLikeCode = isIndentedByTab || (!prose && (followsContext || startsReplacement));
+        boolean looksLikeCode = isIndentedByTab || (!isBulletOrName && (followsContext || startsReplacement));
         if (place == Place.NEXT_TO_HUNK || looksLikeCode) {
             throw unexpected("no change outside a hunk; the hunk header above is damaged, or counts too few lines");
         }
-        if (!prose) {
+        if (!isBulletOrName) {
             strays.add(current().strip());
         }
     }

@@ -42,16 +42,23 @@ import java.util.stream.Stream;
  * Writes the <i>long</i> C reproducer of a failure: one C file that runs as init of a VM, without pagetwin. It works
  * for any program, unlike the short reproducers of the package {@code repro}.
  *
- * <p>The file is the source of the executor, our program in the guest that makes the calls, plus generated tables. The
- * tables replace what the host normally does: they list the calls, the values to check and the leak counters to watch.
+ * <p>The file is the source of the executor, our program in the guest that makes the calls, plus generated tables.
+ * Normally pagetwin, on the host, sends the calls to the executor and judges the results. The tables replace the host:
+ * they list the calls, the values to check and the <i>leak counters</i>, which are kernel counters that must not keep
+ * growing when the calls are repeated.
  *
- * <p>Such a program cannot see every failure, since it has no view of page tables or TLBs. A <i>blind spot</i> is a
- * clause that says why the reproducer may miss a certain failure. The reproducer then reports SKIP instead of a pass.
+ * <p>The failure comes either from a real kernel, or from the <i>model</i>, pagetwin's Java implementation of Linux's
+ * memory management.
+ *
+ * <p>A reproducer cannot see every failure, since it has no view of page tables or TLBs. A <i>blind spot</i> is a short
+ * text that says why the reproducer may miss a certain failure. The reproducer then reports SKIP instead of a pass.
  */
 public final class CReproducer {
 
     private static final String LICENSE = "// SPDX-License-Identifier: Apache-2.0\n";
-    /** The start of the only console report, besides warnings and oopses, that is sure to taint the kernel. */
+    /**
+     * A console report that starts with this text taints the kernel, as warnings and oopses do. Other reports may not.
+     */
     private static final String BAD_PAGE = "BUG: Bad page";
 
     /** The blind spot for failures in page tables. */
@@ -73,7 +80,7 @@ public final class CReproducer {
     private static final int MAX_NAME_LENGTH = 60;
 
     /** The invariants whose violation a process can see, as a wrong value that it reads. */
-    private static final Set<String> READ_PROPERTIES = Invariants.namesWith(Attribute.SHOWS_AS_WRONG_READ);
+    private static final Set<String> INVARIANTS_SEEN_BY_READS = Invariants.namesWith(Attribute.SHOWS_AS_WRONG_READ);
 
     /**
      * The contents of a reproducer's tables.
@@ -83,7 +90,7 @@ public final class CReproducer {
      * @param blindSpot why the failure may be there although no check fails, or empty
      * @param dies whether the failure is the death of a process
      * @param endsEarly whether the failure is that the program does not complete
-     * @param settings the files that the user has set with {@code --set}
+     * @param settings the values that the user has given for kernel files, such as sysfs files, with {@code --set}
      */
     private record Test(
             String name,
@@ -120,6 +127,7 @@ public final class CReproducer {
         }
 
         if (failure.sensitive()) {
+            // The failure could be a security bug, so the file gets a warning.
             notes.add(KernelCexText.SENSITIVE);
         }
         return source(
@@ -143,13 +151,18 @@ public final class CReproducer {
         if (!finding.earlier().isEmpty()) {
             return "the failure needs earlier programs, which only pagetwin linux replay runs";
         }
+        // A failure has a counter file if the kernel crashed while pagetwin was reading a leak counter from that file.
         if (failure.counterFile() != null) {
             return "the failure needs a read of a counter's file: use pagetwin linux replay";
         }
+        // Real hardware loses its memory tags during hibernation, but QEMU keeps them. pagetwin's QEMU plugin clears
+        // them, and the reproducer runs without that plugin.
         if (hasValue && finding.program().calls().stream().anyMatch(call -> call.type() == CallType.HIBERNATE)) {
             return "a resume keeps all tags unless the plugin clears them: use pagetwin linux replay";
         }
         boolean dies = failure.kind() == Failure.Kind.PROCESS_DIED;
+        // The source is the check that has found the failure. OBSERVATION checks what a process sees. BASE compares a
+        // run with the kernel without the patch. MONITOR checks the rules for page tables and TLBs.
         return switch (failure.source()) {
             case OBSERVATION, BASE ->
                 hasValue || dies || Regression.isEarlyEnd(failure)
@@ -170,20 +183,24 @@ public final class CReproducer {
         return !isOnlyLogged || crash.subject().startsWith(BAD_PAGE);
     }
 
-    /** Returns why the reproducer may miss a breach of these properties, or an empty string if its reads show it. */
-    private static String blindSpotOfProperties(List<String> broken) {
-        if (broken.stream().anyMatch(READ_PROPERTIES::contains)) {
+    /**
+     * Returns why the reproducer may miss a violation of the invariants with these names. Returns an empty string if
+     * the violation shows in what the reproducer reads.
+     */
+    private static String blindSpotOfInvariants(List<String> violatedInvariants) {
+        if (violatedInvariants.stream().anyMatch(INVARIANTS_SEEN_BY_READS::contains)) {
             return "";
         }
-        if (broken.stream().anyMatch(property -> property.startsWith("Contpte"))) {
+        if (violatedInvariants.stream().anyMatch(invariant -> invariant.startsWith("Contpte"))) {
             return PAGE_TABLES_HIDDEN;
         }
         return "the failure is in kernel state that user space may not see";
     }
 
     /**
-     * Returns the reproducer for a counterexample of the model. It asks the kernel for the same steps, and checks all
-     * reads. It assumes 4K pages and every feature.
+     * Returns the reproducer for a counterexample of the model. The model's steps are translated to calls that should
+     * make a real kernel take the same steps, and the result of each read is checked. The reproducer assumes a kernel
+     * with 4K pages and every feature.
      *
      * @throws Untranslatable if user space cannot cause a step, or the program would expose another owner's memory
      */
@@ -191,19 +208,19 @@ public final class CReproducer {
         if (couldExposeOtherOwner(cex)) {
             throw new Untranslatable("it could expose another owner's data or tags");
         }
-        // A kernel without a name that lacks no feature.
+        // Describe that assumed kernel: it has no name, and its map of missing features is empty.
         Capabilities kernel = new Capabilities("", MODEL_PAGE_SIZE, Map.of(), /* countsSlabs= */ true);
         Program program = Translator.translate(cex, kernel);
-        // The names of the invariants that the counterexample violates.
-        List<String> broken = cex.divergence().broken();
-        boolean leaks = broken.stream().anyMatch(StepReplay.LEAKS::contains);
+        // The divergence describes how the model has departed from the specification.
+        List<String> violatedInvariants = cex.divergence().broken();
+        boolean leaks = violatedInvariants.stream().anyMatch(StepReplay.LEAKS::contains);
         // The model can leak three things: saved tags (which Linux allocates from kmalloc-128), swap slots and pages.
         String counters = leaks
                 ? Stream.of("kmalloc-128 objects", "swap slots", "pages")
                         .map(name -> leakCounterRow(name, kernel.pageSize()))
                         .collect(Collectors.joining())
                 : "";
-        String blindSpot = leaks ? "" : blindSpotOfProperties(broken);
+        String blindSpot = leaks ? "" : blindSpotOfInvariants(violatedInvariants);
         List<String> notes = new ArrayList<>(List.of(
                 cex.id() + " " + cex.divergence().summary(),
                 "The calls ask the kernel for the model's steps, and then read all data and tags. The kernel may decline"
@@ -214,6 +231,7 @@ public final class CReproducer {
                         cex.id(),
                         kernel.pageSize(),
                         program,
+                        // A check for each value that the specification predicts for the program.
                         Expectations.of(program),
                         counters,
                         blindSpot,
@@ -223,7 +241,10 @@ public final class CReproducer {
                 notes);
     }
 
-    /** Whether a counterexample shows, or reads with ptrace, the data or tags of another owner. */
+    /**
+     * Whether a counterexample lets one process see the data or tags of another process, either through a bug or with
+     * ptrace. No reproducer is written for it, since the program could serve as an exploit.
+     */
     private static boolean couldExposeOtherOwner(Counterexample cex) {
         return cex.divergence().leaksInformation()
                 || cex.divergence().differences().stream().anyMatch(Difference::showsForeignValue)
@@ -231,13 +252,14 @@ public final class CReproducer {
     }
 
     /**
-     * Assembles the file: the comment, the protocol's constants, the tables, the executor's headers, and
-     * {@code main()}.
+     * Assembles the file from these parts, in order: the comment, the header with the constants that the host and the
+     * executor share, reproducer.h, the tables, the executor's other headers, and reproducer.c with {@code main()}.
      */
     private static String source(Test test, List<String> notes) {
         StringBuilder text = new StringBuilder(LICENSE + headerComment(test, notes));
         for (String line :
                 CSources.EXECUTOR.body(CSources.PROTOCOL_HEADER).lines().toList()) {
+            // Wrap the long lines of that header, except for preprocessor directives, which must stay on one line.
             boolean wraps = line.length() > KernelCexText.WIDTH && !line.startsWith("#");
             text.append(wraps ? String.join("\n\t", wrap(line)) : line).append('\n');
         }
@@ -263,6 +285,7 @@ public final class CReproducer {
         }
         String label = counter.unit().isEmpty() ? name : name + " in" + counter.unit();
         StringBuilder text = new StringBuilder("\t{ \"" + label + "\", {\n");
+        // A counter is a sum of terms. Each term is a factor times the number that a key names in a kernel file.
         for (LeakCounter.Term term : counter.terms()) {
             text.append("\t\t{ " + term.factor() + ", \"" + term.path() + "\", \"" + term.key() + "\" },\n");
         }
@@ -278,6 +301,7 @@ public final class CReproducer {
         paragraphs.add(
                 "Generated by pagetwin. It repeats the calls in program[] below, prints KTAP and powers off. \"not ok\""
                         + " means that a check failed, a leak counter kept growing or the kernel became tainted. After a panic or a lockup there is no result line.");
+        // ONLY_AS_INIT is the warning that the program must run only as init of a VM.
         paragraphs.add(UserProgram.ONLY_AS_INIT + " The kernel needs " + test.pageSize() / 1024
                 + "K pages, MTE, memory cgroups, debugfs, devtmpfs and the driver of the swap device. Add any modules to the archive as"
                 + " 0.ko, 1.ko and so on, in loading order.");
@@ -300,13 +324,14 @@ public final class CReproducer {
                 new ArrayList<>(new VmConfig(VmHost.PLAIN, Path.of("Image"), Path.of("init.cpio"), NODE_MEGABYTES)
                         .forSetup(program.setup())
                         .command());
-        // Start from pagetwin's own QEMU command. Remove the plugin with its argument, put the console on the terminal,
-        // and quote the words for a shell.
+        // That is the QEMU command that pagetwin itself would run. Remove pagetwin's plugin with its argument, put the
+        // console on the terminal, and quote the words for a shell.
         int plugin = qemu.indexOf("-plugin");
         qemu.subList(plugin, plugin + 2).clear();
         qemu.set(qemu.indexOf("-serial") + 1, "stdio");
         qemu.replaceAll(word -> word.replace(BootParameters.CONSOLE, "console=ttyAMA0"));
         qemu.replaceAll(word -> word.contains(" ") ? '"' + word.strip() + '"' : word);
+        // The setup, which holds the program's settings, says which kind of file the program maps.
         Disk disk = program.setup().is(Arg.FILE, "large-blocks") ? Disk.LARGE_BLOCKS : Disk.ORDINARY;
         boolean needsDisk =
                 usesDisk(program.setup()) || program.calls().stream().anyMatch(CReproducer::usesDisk);
@@ -385,7 +410,10 @@ public final class CReproducer {
                         String.join("\n\t", wrap(errnoNames())));
     }
 
-    /** The rows of {@code program[]}: the setup, and then each call. */
+    /**
+     * The rows of {@code program[]}: the setup, and then each call. A row sets only the arguments that differ from
+     * their defaults.
+     */
     private static String programRows(Program program) {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i <= program.calls().size(); i++) {
@@ -401,6 +429,7 @@ public final class CReproducer {
 
     /** The C for an argument's value: a number, or a constant such as {@code ARG_SWAP_LOOP} if the value has a name. */
     private static String cConstant(Arg arg, int value) {
+        // words() lists the names of an argument's values. A number has no names, and a flag has "no" and "yes".
         boolean isNumberOrFlag = arg.words().isEmpty() || arg.words().contains("yes");
         return isNumberOrFlag
                 ? Integer.toString(value)
@@ -415,7 +444,8 @@ public final class CReproducer {
 
     /** The rows of {@code must_succeed[]}: the types of the calls that are neither expected nor allowed to fail. */
     private static String mustSucceedRows(Test test) {
-        // A refusal is a call that the kernel should reject. In an unchecked program, any call may fail.
+        // The kernel must reject a call that has Arg.ERROR, and a call whose type is a "refusal". In a program with
+        // Arg.UNCHECKED, the specification does not define the results, so any call may fail.
         return test.program().calls().stream()
                 .filter(call -> !call.has(Arg.ERROR) && !call.type().refusal())
                 .map(Call::type)
@@ -436,6 +466,7 @@ public final class CReproducer {
         if (counter == null) {
             return "no counter is known for this leak: use pagetwin linux replay";
         }
+        // A "clamped" counter is shown as 0 when it is negative, so its file may hide that it keeps falling.
         return counter.mayBeClamped() ? "the kernel shows a negative counter as 0: use pagetwin linux replay" : "";
     }
 }

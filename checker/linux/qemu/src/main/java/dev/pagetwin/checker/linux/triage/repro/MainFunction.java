@@ -25,7 +25,9 @@ import java.util.stream.Collectors;
  * check of the one wrong value. {@link CTemplates} has the C for each call.
  *
  * <p>A <i>granule</i> is the part of a page that has one memory tag. The <i>executor</i> is our program in the guest,
- * which has made the calls in the recorded run.
+ * which has made the calls in the recorded run. A program's <i>setup</i> holds its settings. A call with the argument
+ * <i>fail-nth</i> has an <i>injected failure</i>: its n-th allocation fails. {@code call.has(arg)} means that an
+ * argument differs from its default. For example, {@code has(Arg.LEN)} means that the call covers more than one page.
  *
  * <p>The generated code uses these helpers of {@code helpers.txt}:
  *
@@ -33,8 +35,9 @@ import java.util.stream.Collectors;
  *   <li>{@code CHECK(call)} reports SKIP if the call fails, and {@code ERROR_OF(call)} gives its errno.
  *   <li>{@code report(passed)} prints the KTAP result.
  *   <li>{@code fail_nth(n)} makes the n-th allocation from now on fail; 0 turns that off.
- *   <li>{@code supervise()} and {@code turn('A')} let several processes make their calls in the recorded order. All run
- *       the same code, and each enters only its own blocks.
+ *   <li>{@code supervise()} and {@code turn('A')} let several processes make their calls in the recorded order. All
+ *       processes run the same code. Each process enters only its own blocks, such as {@code if (turn('A'))} for
+ *       process A. The first process makes no calls, and only waits in {@code supervise()}.
  * </ul>
  *
  * <p>If the failure is a crash or a leak, there is no value to check. The calls then run in a child, and the code of
@@ -46,8 +49,7 @@ final class MainFunction {
             Set.of(CallType.READ, CallType.LOAD, CallType.LDG, CallType.CHECKED_LOAD, CallType.STORE, CallType.STG);
 
     /**
-     * The reproducer tries each fail-nth, the number of the allocation to fail, up to twice the recorded value plus
-     * this margin.
+     * The reproducer tries each value of fail-nth up to twice the recorded value plus this margin.
      */
     private static final int SPARE_ALLOCATIONS = 8;
 
@@ -55,7 +57,10 @@ final class MainFunction {
     private static final String TAKES_TAGGED_POINTER =
             "madvise.*|collapse|ksm|m(un)?lock|munmap|mprotect|mremap|migrate|inspect|vmsplice";
 
-    /** With larger pages, the program's granules are spread out over the page; see {@code GRANULE} in helpers.txt. */
+    /**
+     * A program numbers the granules of a page of this size. In a larger page, the macro {@code GRANULE} of helpers.txt
+     * spreads those granules over the whole page.
+     */
     private static final int SMALLEST_PAGE_SIZE = 4096;
 
     /** Matches a character that may not appear in the test's name, which becomes a C string. */
@@ -75,7 +80,7 @@ final class MainFunction {
     /** Whether the call whose result is checked has an injected failure, which must be turned off after it. */
     private boolean checkedCallIsInjected;
 
-    /** The latest call that has chosen the THP sizes. At first, none is enabled. */
+    /** The latest call that has chosen the enabled THP sizes. The initial value enables no size. */
     private Call currentThp = Call.of(CallType.THP);
 
     MainFunction(KernelCex cex) {
@@ -86,12 +91,13 @@ final class MainFunction {
     /**
      * Returns the lines of the function's body.
      *
-     * @param seen what the calls observed in the failing run; the program reports SKIP if a call that succeeded there
-     *     fails
+     * @param seen what each call observed in the recorded run. If a call succeeded in that run but fails in the
+     *     reproducer, the reproducer reports SKIP
      * @throws NoShortForm if an ordinary program cannot make the calls
      */
     List<String> statements(List<Observation> seen) throws NoShortForm {
         Failure failure = cex.finding().failure();
+        // The wrong value that the last call has observed; null for a crash or a leak.
         Mismatch wrong = failure.mismatch();
         List<Call> calls = callsToMake(failure);
         if (wrong != null && seen.size() < calls.size()) {
@@ -102,14 +108,14 @@ final class MainFunction {
         if (checksFault || seen.stream().anyMatch(MainFunction::faulted)) {
             add("catch_faults();");
         }
-        boolean forks = calls.stream().anyMatch(call -> call.type() == CallType.FORK || call.type() == CallType.EXIT);
-        if (forks) {
+        boolean hasSeveralProcesses = calls.stream().anyMatch(call -> call.type() == CallType.FORK || call.type() == CallType.EXIT);
+        if (hasSeveralProcesses) {
             lines.add("supervise();");
         }
         lines.add("");
         for (int i = 0; i < calls.size(); i++) {
             Call call = calls.get(i);
-            if (forks) {
+            if (hasSeveralProcesses) {
                 openProcessBlock(calls, i);
             }
             if (wrong != null && i == calls.size() - 1) {
@@ -126,9 +132,10 @@ final class MainFunction {
             }
         }
         if (wrong == null) {
-            addExit(forks);
+            addExit(hasSeveralProcesses);
         }
-        if (forks) {
+        if (hasSeveralProcesses) {
+            // Close the last block. The processes that have skipped that block wait until they are killed.
             lines.addAll(List.of("}", "return pause();"));
         }
         return lines;
@@ -151,8 +158,9 @@ final class MainFunction {
      * Returns the statements that fork one child for each value of fail-nth. Only the children go on to make the calls.
      * Empty if no call has an injected failure.
      *
-     * <p>The recorded value cannot be used as it is: a call makes another number of allocations in the executor, which
-     * has other VMAs. So it only determines the range of values.
+     * <p>The recorded value cannot be used as it is. The reproducer has other VMAs than the executor, so the same call
+     * makes a different number of allocations. The recorded value only determines how many values are tried. Each child
+     * has its value in the C variable {@code nth}.
      *
      * @throws NoShortForm if several calls have an injected failure
      */
@@ -177,6 +185,7 @@ final class MainFunction {
      * executor does.
      */
     private void addInjected(Call call) throws NoShortForm {
+        // A system call is "invisible" if it must leave all data, tags and VMAs as they are.
         boolean isVisibleSyscall =
                 !INSTRUCTIONS.contains(call.type()) && !call.type().invisible();
         // In a program with unchecked=yes any call may fail, and later calls depend only on the success of a fork.
@@ -188,12 +197,15 @@ final class MainFunction {
             add("if (error)");
             add("\tCHECK(" + expression(call) + ");");
         } else {
-            addCall(call, /* succeeds= */ false);
+            addCall(call, /* mustSucceed= */ false);
             add("fail_nth(0);");
         }
     }
 
-    /** Opens the block of the process that makes a call, unless the previous call's block serves. */
+    /**
+     * Opens an {@code if (turn(...))} block for the process that makes a call. Consecutive calls of one process share a
+     * block. A fork ends its block, so that the child does not make the parent's next calls.
+     */
     private void openProcessBlock(List<Call> calls, int index) {
         Call call = calls.get(index);
         if (index > 0) {
@@ -211,9 +223,10 @@ final class MainFunction {
      * Ends the process that has made the last call, and with it the others. The code of {@link ParentCheck} reports the
      * result.
      */
-    private void addExit(boolean forks) {
-        if (forks) {
-            // After a last call that is a fork, the child is in this block too.
+    private void addExit(boolean hasSeveralProcesses) {
+        if (hasSeveralProcesses) {
+            // If the last call is a fork, the new child also reaches this point. The C variable "running" is 0 in that
+            // child, so the child waits and only its parent returns.
             lines.addAll(List.of("\twhile (!running)", "\t\tpause();"));
         }
         add("return 0;");
@@ -229,6 +242,7 @@ final class MainFunction {
             add("if (!access(\"" + setting.path() + "\", F_OK))");
             add("\t" + settingStatement(setting.path(), setting.value()));
         }
+        // The setup has several templates, each with the C expression for a setting that it needs.
         for (String row : CTemplates.of(program.setup())) {
             add("CHECK(" + CTemplates.fill(row, values(program.setup())) + ");");
         }
@@ -257,6 +271,7 @@ final class MainFunction {
                 String off = order == pmdOrder ? "madvise" : "never";
                 addSettingUnlessUsersOwn(directory + "enabled", on ? "always" : off);
             }
+            // Arg.MAP is used if some mapping is not plain anonymous memory, and so may be shmem.
             if (program.uses(Arg.MAP)) {
                 String off = order == pmdOrder ? "advise" : "never";
                 addSettingUnlessUsersOwn(directory + "shmem_enabled", on ? "always" : off);
@@ -283,9 +298,9 @@ final class MainFunction {
     /**
      * Adds a call whose result is not the failure. An instruction gets loops over its pages and granules.
      *
-     * @param succeeds whether an error makes the reproducer report SKIP; if not, errors are ignored
+     * @param mustSucceed whether an error makes the reproducer report SKIP; if not, errors are ignored
      */
-    private void addCall(Call call, boolean succeeds) throws NoShortForm {
+    private void addCall(Call call, boolean mustSucceed) throws NoShortForm {
         String code = expression(call);
         if (call.type() == CallType.THP) {
             addThpSettings(call);
@@ -302,15 +317,22 @@ final class MainFunction {
             }
             add(nesting + code + ";");
         } else if (!code.isEmpty()) {
-            add(succeeds ? "CHECK(" + code + ");" : "(void)ERROR_OF(" + code + ");");
+            add(mustSucceed ? "CHECK(" + code + ");" : "(void)ERROR_OF(" + code + ");");
         }
     }
 
     /**
-     * Adds the failing call and the check of its result. For data, tags and VmLck the failure lists all allowed values,
-     * so any other value fails the check. For other results the list may be incomplete. So an errno or a signal fails
-     * the check only if it equals the recorded wrong value. A number of pages fails only if it is too low, or too high,
-     * as in the recorded run.
+     * Adds the failing call and the check of its result.
+     *
+     * <p>For data, tags and VmLck (the amount of locked memory) the failure lists all allowed values, so any other
+     * value fails the check. For other results that list may be incomplete, so the check looks only for the recorded
+     * error:
+     *
+     * <ul>
+     *   <li>An errno or a signal fails the check if it equals the recorded wrong value.
+     *   <li>A number of pages that was too low fails the check if it is as low again, or lower.
+     *   <li>A number of pages that was too high fails the check if it exceeds the expected number.
+     * </ul>
      */
     private void addCheckedCall(Call call, Mismatch wrong) throws NoShortForm {
         long expected = wrong.allowed().get(0);
@@ -338,13 +360,13 @@ final class MainFunction {
      */
     private void addCheckedAccess(Call call, Mismatch wrong) throws NoShortForm {
         if (wrong.page() > 0) {
-            addCall(call.with(Arg.LEN, wrong.page()), /* succeeds= */ true);
+            addCall(call.with(Arg.LEN, wrong.page()), /* mustSucceed= */ true);
         }
-        Call wrongAccess = call.with(Arg.VA, call.va() + wrong.page()).with(Arg.LEN, 1);
+        Call accessToWrongPage = call.with(Arg.VA, call.va() + wrong.page()).with(Arg.LEN, 1);
         if (wrong.kind() == Kind.WRONG_FAULT) {
-            addFaultCheck(wrongAccess, wrong);
+            addFaultCheck(accessToWrongPage, wrong);
         } else {
-            addContentCheck(wrongAccess, wrong);
+            addContentCheck(accessToWrongPage, wrong);
         }
     }
 
@@ -368,7 +390,7 @@ final class MainFunction {
             Fault expected = Fault.values()[wrong.allowed().get(0).intValue()];
             // The handler of catch_faults() stores the signal in "caught".
             add("caught = 0;");
-            addCall(access, /* succeeds= */ true);
+            addCall(access, /* mustSucceed= */ true);
             addVerdict("caught", "signal", signalName(expected), "value != " + signalName(found));
         } else {
             // A system call reports a fault as an error. Expect the opposite of what was recorded.
@@ -400,7 +422,8 @@ final class MainFunction {
 
     /**
      * Adds the last statements, which evaluate an expression, print its value and report the result. With injected
-     * failures, a child that passes just exits, so that the next value of fail-nth is tried.
+     * failures there is a child for each value of fail-nth (see {@link #injectionLoop}). Only a child that fails
+     * reports; a child that passes just exits, so that the next value of fail-nth is tried.
      *
      * @param code the C expression, whose result is stored in the variable {@code value}
      * @param label what the value is, for the message
@@ -431,9 +454,9 @@ final class MainFunction {
     }
 
     /**
-     * Returns the values of all placeholders in the templates for a call. Each argument is a placeholder, and
-     * {@code calls.txt} describes the most important other placeholders. In the loops of an access, {@code i} counts
-     * pages and {@code g} granules.
+     * Returns the values of all placeholders in the templates for a call. A placeholder is a name in braces, such as
+     * <code>{len}</code>. Each argument of a call has a placeholder, and two helper methods add more. In the loops of
+     * an access, {@code i} counts pages and {@code g} granules.
      */
     Map<String, Object> values(Call call) {
         Map<String, Object> values = new HashMap<>();
@@ -449,8 +472,11 @@ final class MainFunction {
 
     /** Adds the placeholders for the addresses of a call, and for the value that it stores. */
     private void putCallValues(Call call, Map<String, Object> values) {
-        // {va:a;b} gives a if va is 0, and else b. So this is PAGE(i), or for example PAGE(3 + i).
-        String page = tagged(call.has(Arg.LEN) ? "PAGE({va:;{va} + }i)" : "PAGE({va})", call.get(Arg.VA_TAG));
+        // PAGE(n) is the address of page n, and {va} is the call's first page. The template {va:a;b} gives a if va is
+        // 0, and else b. Here a is empty and b is "{va} + ". So the result is PAGE(i) for va 0, and PAGE(3 + i) for va
+        // 3.
+        String pageInLoop = "PAGE({va:;{va} + }i)";
+        String page = tagged(call.has(Arg.LEN) ? pageInLoop : "PAGE({va})", call.get(Arg.VA_TAG));
         String granule = call.has(Arg.GRANULES) ? "g" : "{granule}";
         boolean namesGranule = call.has(Arg.GRANULE) || call.has(Arg.GRANULES);
         String rangeStart = tagged("PAGE({va})", rangeTag(call));
@@ -458,6 +484,7 @@ final class MainFunction {
         values.put("pointer", rangeStart);
         values.put("range", rangeStart + ", {len} * SIZE");
         values.put("target", tagged("PAGE({to})", call.get(Arg.TO_TAG)));
+        // The address that an instruction accesses.
         values.put("at", namesGranule ? page + " + GRANULE(" + granule + ")" : page);
         values.put("value", storedValue(call, granule));
         // Whether an mremap moves its range, or only resizes it.
@@ -466,9 +493,10 @@ final class MainFunction {
 
     /** Adds the placeholders that describe the whole program, for helpers.txt. A flag is 0 or 1. */
     private void putProgramValues(Map<String, Object> values) {
-        // The size of one of the program's pages, which is a huge page with hugetlb.
+        // The size in bytes of what the program calls a page. Arg.HUGETLB is the order of a hugetlb page, or else 0.
         long unit = (long) cex.pageSize() << program.setup().get(Arg.HUGETLB);
-        // The hugetlb pool needs pages for the file, and for a copy and a reservation in each process.
+        // For each page of the program, the hugetlb pool needs one page in the file and two in each process: a private
+        // copy and a hugetlb reservation. The words of Arg.MM are the names of the possible processes.
         int processes = Arg.MM.words().size();
         int poolPages = (2 * processes + 1) * program.setup().get(Arg.PAGES);
 
@@ -478,7 +506,9 @@ final class MainFunction {
         values.put("unit-kb", unit / 1024);
         values.put("spread", unit > SMALLEST_PAGE_SIZE ? 1 : 0);
         values.put("pool-size", poolPages);
+        // The byte that fills the source of UFFDIO_COPY.
         values.put("copied", Content.COPIED);
+        // A data value from this one on is stored as pseudo-random bytes, which do not compress.
         values.put("noise", Content.NOISE);
         values.put("noisy", program.calls().stream().anyMatch(MainFunction::storesNoise) ? 1 : 0);
     }
@@ -506,18 +536,19 @@ final class MainFunction {
     private static String storedValue(Call call, String granule) {
         boolean tags = call.type().takes(Arg.TAG);
         List<String> terms = new ArrayList<>(List.of(tags ? "{tag}" : "{data}"));
+        // With "vary", the value counts up from page to page, and i is the index of the page.
         if (call.has(Arg.VARY) && call.has(Arg.LEN)) {
             terms.add("i");
         }
         if (call.is(Arg.VARY, "by-granule")) {
             terms.add(granule);
-            // The second term keeps the pattern from repeating every 16 granules.
+            // There are only 16 tags. Adding granule / 16 keeps the pattern from repeating every 16 granules.
             terms.add(granule + " / " + Content.TAGS);
         }
         if (terms.size() == 1) {
             return terms.get(0);
         }
-        // Data stays below TORN, which is a reserved value.
+        // Data must stay below TORN (255), the value by which the checker represents a garbled granule.
         int modulus = tags ? Content.TAGS : Content.TORN;
         return "(" + String.join(" + ", terms) + ") % " + modulus;
     }
