@@ -51,7 +51,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * A design (an implementation under test) that a user has written as a Java class. The kernel calls the design's
  * methods, which are called hooks. The class implements one or more of {@link ArchHooks}, {@link PageTableHooks} and
- * {@link TagStorageHooks}, and runs under the core mm code of pagetwin's reference implementation.
+ * {@link TagStorageHooks}, and runs under the core mm code of pagetwin's reference implementation. {@code ArchHooks}
+ * saves and restores arm64's memory tags when pages are swapped, {@code PageTableHooks} changes page tables, and
+ * {@code TagStorageHooks} manages the memory in which tags lie.
  *
  * <p>The static methods load a design in three steps:
  *
@@ -59,30 +61,37 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>A new {@link DesignLoader} loads the class. It rewrites the bytecode to detect hangs, check locks and measure
  *       line coverage. A class that a JUnit test has already loaded is therefore loaded a second time.
  *   <li>{@link DesignConstructors} finds the constructor for the parameters in the design's name.
- *   <li>The {@link Inspector} runs the design on some workloads, to learn how to find its leaks.
+ *   <li>The {@link Inspector} runs the design on some workloads, to learn in which fields it keeps saved tags. Later
+ *       runs look for leaks in those fields.
  * </ol>
  *
  * <p>Each {@link #boot} then creates a new instance of the class, in a new kernel.
  */
 public final class UserDesign implements Design {
-    /** Matches the name and descriptor of the JDK's trylock methods. */
+    /** Matches the bytecode signature of {@code tryLock}, {@code tryReadLock} and {@code tryWriteLock}. */
     private static final String TRYLOCK_METHODS = "try(Read|Write)?Lock\\(.*";
 
-    /** Matches the name and descriptor of the service that tells the CPU's break-before-make level. */
+    /**
+     * Matches the bytecode signature of {@code int bbmLevel()}. A design calls that method of the kernel to learn how
+     * strict the CPU is about break-before-make, the rule that a PTE must be invalidated before it is changed.
+     */
     private static final String BBM_LEVEL_METHOD = "bbmLevel\\(\\)I";
 
     /** The constructor and the arguments with which each instance is created. */
     private final DesignConstructors.Call constructorCall;
 
     private final DesignLoader loader;
-    /** Detects static fields that a JUnit test has set in its own copy of the class, which this copy would not see. */
+    /**
+     * A JUnit test has its own copy of the design's class. If the test sets a static field in that copy, the reloaded
+     * class does not see the new value. This object detects that mistake.
+     */
     private final TestStatics testStatics;
     private final List<Path> classpath;
     private final @Nullable DesignSource source;
     private final Inspector inspector;
     /** Whether the design saves a page's tags when the page is unmapped, and not when it is written to swap. */
     private final boolean savesAtUnmap;
-    /** The value of {@link ArchHooks#scrubs}. */
+    /** Whether the design zeroes the tags of every page that is zeroed, even outside tagged VMAs. */
     private final boolean scrubs;
     /** Whether the design's code may call a trylock method. */
     private final boolean triesLocks;
@@ -92,7 +101,7 @@ public final class UserDesign implements Design {
 
     private final LineCoverage lineCoverage;
 
-    /** An instance that never runs. It says which hooks the design has, and how they are configured. */
+    /** An instance that no kernel uses. It only tells which hooks the design has, and how they are configured. */
     private final DesignHooks sample;
 
     private UserDesign(
@@ -114,10 +123,12 @@ public final class UserDesign implements Design {
         this.asksForBbmLevel = loader.lineCoverage().mayCall(BBM_LEVEL_METHOD);
         this.inspector = new Inspector(
                 () -> instantiateOrReject(constructorCall),
-                loader.loaded,
+                /* loadedClasses= */ loader.loaded,
                 learnsLeaks,
                 triesLocks,
                 leakCheckOf(sample.getClass(), loader));
+        // Record the initial values of the static fields that the design reads. They are taken from a fresh loader, in
+        // which none of the design's code has run yet.
         this.testStatics = testLoader == null
                 ? TestStatics.NONE
                 : TestStatics.of(
@@ -127,7 +138,8 @@ public final class UserDesign implements Design {
                         loader.loaded);
         testStatics.check();
         this.lineCoverage = loader.lineCoverage();
-        // The inspector's workloads check no tags, so the lines that they have run must not count as covered.
+        // The inspector has run the design without comparing it with the specification. The lines that have run so far
+        // are thus not tested, and must not count as covered.
         lineCoverage.reset();
     }
 
@@ -157,9 +169,10 @@ public final class UserDesign implements Design {
 
     /**
      * Loads a design without the inspector's workloads, so that no hook is called yet. Leaks in its fields then go
-     * unnoticed, so the result must not be used for a verdict. See {@link Rehearsal}.
+     * unnoticed, so the result must not be used to decide PASS or FAIL. {@link Rehearsal} uses such a design, so that a
+     * debugger's breakpoint in a hook stops in the counterexample and not in the workloads.
      *
-     * @param testLoader the loader in which a test has the design's classes already, or null
+     * @param testLoader the class loader of the JUnit test that has already loaded the design; null outside a test
      * @throws DesignException as {@link #load} does
      */
     public static UserDesign uninspected(String name, List<Path> classpath, @Nullable ClassLoader testLoader)
@@ -177,7 +190,11 @@ public final class UserDesign implements Design {
                 type.getName() + DesignConstructors.format(type, parameters), classpathOf(type), loaderOf(type));
     }
 
-    /** @param testLoader the loader in which a test has the design's classes already, or null */
+    /**
+     * Loads, checks and inspects the class. All public loading methods end here.
+     *
+     * @param testLoader the class loader of the JUnit test that has already loaded the design; null outside a test
+     */
     private static UserDesign load(
             String name,
             List<Path> classpath,
@@ -189,21 +206,24 @@ public final class UserDesign implements Design {
         // The loader stays open: the design may load more of its classes at any step.
         DesignLoader loader = new DesignLoader(
                 className, urls(classpath), testLoader != null ? testLoader : loaderOf(UserDesign.class));
+        // Instrument the design's classes for line coverage. This must happen before any of them is loaded.
         loader.lineCoverage().prepare(className, loader::ownClassFile);
+        // Filter what the design prints to System.out and System.err.
         DesignOutput.intercept();
         Class<?> type;
         try {
-            // The static initialiser is the user's code too, so it gets a budget of work.
+            // The static initialiser is the user's code too, so start the detection of endless loops.
             HangDetector.begin();
             type = Class.forName(className, /* initialize= */ true, loader);
         } catch (ClassNotFoundException e) {
             loader.closeJars();
             throw new DesignException("design " + name + ": " + MissingClass.explain(className, classpath));
         } catch (Error e) {
-            throw unloadable(name, e);
+            throw explainLoadFailure(name, e);
         }
-        if (Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
-                .noneMatch(kind -> kind.isAssignableFrom(type))) {
+        boolean implementsHooks = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
+                .anyMatch(hookInterface -> hookInterface.isAssignableFrom(type));
+        if (!implementsHooks) {
             throw new DesignException("design " + name + ": does not implement " + ArchHooks.class.getName()
                     + ", PageTableHooks or TagStorageHooks");
         }
@@ -214,13 +234,14 @@ public final class UserDesign implements Design {
         } catch (DesignException | BadInput e) {
             throw e;
         } catch (Throwable e) {
-            throw unloadable(name, e);
+            throw explainLoadFailure(name, e);
         }
     }
 
     /**
-     * Analyses the design's {@code leakedTags}. All superclasses are searched, since the design may inherit that method
-     * from one of pagetwin's classes.
+     * Analyses the bytecode of {@code leakedTags}, the hook with which a design reports its own leaks. The analysis may
+     * read the user's classes and all superclasses of the design, since the design may inherit the hook from one of
+     * pagetwin's classes.
      */
     private static LeakCheckCode leakCheckOf(Class<?> design, DesignLoader loader) {
         Set<String> superclasses = new HashSet<>();
@@ -242,6 +263,7 @@ public final class UserDesign implements Design {
      */
     private static void requireHooks(Class<?> type) throws DesignException {
         for (Method hook : type.getMethods()) {
+            // A concrete class has an abstract method only if the method was added to an interface afterwards.
             if (Modifier.isAbstract(hook.getModifiers()) && !Modifier.isAbstract(type.getModifiers())) {
                 throw new DesignException("design " + type.getName() + ": lacks the required hook " + hook.getName()
                         + "(); compile it with this version");
@@ -249,11 +271,15 @@ public final class UserDesign implements Design {
         }
     }
 
+    /** Whether the failure's stack trace has a frame in the user's code. */
+    private static boolean isThrownInDesign(Throwable failure) {
+        return Thrown.place(failure) != null;
+    }
+
     /** Describes an error during loading as the user's mistake, or rethrows it if it is pagetwin's own. */
-    private static DesignException unloadable(String name, Throwable e) {
+    private static DesignException explainLoadFailure(String name, Throwable e) {
         Throwable failure = Thrown.caught(e);
-        boolean thrownInDesign = Thrown.place(failure) != null;
-        if (!thrownInDesign && !(failure instanceof LinkageError)) {
+        if (!isThrownInDesign(failure) && !(failure instanceof LinkageError)) {
             // The design's code was not running, so the bug is pagetwin's.
             throw Thrown.rethrow(failure);
         }
@@ -273,14 +299,14 @@ public final class UserDesign implements Design {
         return load(name, classpathOf(type), /* source= */ null, loaderOf(type), /* learnsLeaks= */ true);
     }
 
-    /** The jar or directory that has a class, if that is known. */
+    /** The jar or directory from which a class was loaded; an empty list if that is not known. */
     private static List<Path> classpathOf(Class<?> type) throws DesignException {
         CodeSource source = type.getProtectionDomain().getCodeSource();
-        URL place = source == null ? null : source.getLocation();
+        URL location = source == null ? null : source.getLocation();
         try {
-            return place == null ? List.of() : List.of(Path.of(place.toURI()));
+            return location == null ? List.of() : List.of(Path.of(location.toURI()));
         } catch (URISyntaxException | FileSystemNotFoundException e) {
-            throw new DesignException("design " + type.getName() + ": is at " + place + ", which is not a file");
+            throw new DesignException("design " + type.getName() + ": is at " + location + ", which is not a file");
         }
     }
 
@@ -321,8 +347,8 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * The class path with which another process can repeat this run. A JUnit test has many jars on its class path. They
-     * are left out if the design has needed no class from any jar.
+     * The class path with which another process can repeat this run. A JUnit test has many jars on its class path.
+     * These jars are left out if the design has needed no class from any jar.
      */
     public List<Path> classpath() {
         Stream<Path> inherited = ClassPath.of(loader.getParent()).stream()
@@ -336,8 +362,9 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * The names of the fields in which runs have left objects behind. On a cluster, the driver adds the names that its
-     * workers have found to this set.
+     * The names of the design's fields that still held unexplained objects after a run had freed all pages. These may
+     * be leaks. If the runs are spread over a cluster, the coordinating process adds the names that its workers have
+     * found to this set.
      */
     Set<String> fieldsWithLeftovers() {
         return inspector.fieldsWithLeftovers();
@@ -373,11 +400,13 @@ public final class UserDesign implements Design {
         }
     }
 
+    /** Tells the reports where the user's class has come from. */
     @Override
     public DesignOrigin origin() {
         return new UserOrigin(this);
     }
 
+    /** Lets the checker observe the design's hook calls, output and line coverage while it runs. */
     @Override
     public DesignProbe probe() {
         return new UserProbe(this);
@@ -388,7 +417,7 @@ public final class UserDesign implements Design {
         return sample.getClass().getSimpleName() + constructorCall.text();
     }
 
-    /** Adjusts the swap configuration to when this design saves and zeroes tags. */
+    /** Adjusts a profile, which is the kernel's swap configuration, to when this design saves and zeroes tags. */
     @Override
     public Profile profile(Profile profile) {
         if (!(sample instanceof ArchHooks)) {
@@ -398,34 +427,43 @@ public final class UserDesign implements Design {
         return profile.withTagHandling(save, scrubs);
     }
 
-    /** Returns false, since pagetwin cannot know how a user's design stores its tags. */
+    /**
+     * Whether the design's only state is one set of saved tags per swap slot. Always false, since pagetwin cannot know
+     * how a user's design stores its tags.
+     */
     @Override
     public boolean savesTagsBySlot() {
         return false;
     }
 
+    /** Whether the author declares that the numbering of processes, pages and slots makes no difference. */
     @Override
     public boolean declaresSymmetry() {
         return sample.getClass().isAnnotationPresent(Symmetric.class);
     }
 
+    /** Always true: a user's design cannot replace the core mm code. */
     @Override
     public boolean hasOnlyHooks() {
         return true;
     }
 
+    /** Whether the design does nothing but store the tags of swapped-out pages. */
     @Override
     public boolean isStore() {
         return !(sample instanceof PageTableHooks || sample instanceof TagStorageHooks);
     }
 
+    /** Why the design cannot be tested on a machine of this size and configuration; null if it can. */
     @Override
     public @Nullable String skipReason(Bounds bounds) {
         if (scrubs && !bounds.regions().isEmpty()) {
             return "scrubs() needs tag storage for every page";
         }
-        // Regions are the memory whose tag storage can also hold data. With Claim.ALWAYS, it is never used for data.
+        // Tag storage is the memory that holds tags. It is dynamic if it may hold ordinary data while no tags need it.
+        // Only the machine's regions allow that, and only if their tag storage is not ALWAYS reserved for tags.
         boolean dynamicStorage = !bounds.regions().isEmpty() && bounds.profile().claim() != Profile.Claim.ALWAYS;
+        // A contpte block is a group of adjacent PTEs that share a TLB entry. cont() is its number of PTEs.
         boolean hasContpteBlocks = bounds.cont() > 1;
         boolean runsPageTableHooks = sample instanceof PageTableHooks && hasContpteBlocks;
         boolean runsTagStorageHooks = sample instanceof TagStorageHooks && dynamicStorage;
@@ -442,6 +480,10 @@ public final class UserDesign implements Design {
         return sample instanceof TagStorageHooks;
     }
 
+    /**
+     * The CPU models to test. Only page table hooks depend on the CPU. If the design never asks for the
+     * break-before-make level, the strictest CPUs suffice, since the other CPUs only allow more.
+     */
     @Override
     public List<Cpu> cpus() {
         if (!(sample instanceof PageTableHooks)) {
@@ -455,6 +497,7 @@ public final class UserDesign implements Design {
         return triesLocks;
     }
 
+    /** The names of the design's {@code @Sometimes} methods: conditions that its author expects a run to reach. */
     @Override
     public List<String> sometimes() {
         return inspector.sometimes();
@@ -465,11 +508,13 @@ public final class UserDesign implements Design {
         return inspector.notes();
     }
 
+    /** The caveats that a PASS lists as "not tested". */
     @Override
     public List<String> reservations() {
         return inspector.reservations();
     }
 
+    /** The parts of the design that were not tested, and that turn a PASS into INCONCLUSIVE. */
     @Override
     public List<String> untested() {
         List<String> untested = new ArrayList<>(inspector.untested());
@@ -479,6 +524,7 @@ public final class UserDesign implements Design {
         return untested;
     }
 
+    /** Advice on how to get the {@link #untested} parts tested. */
     @Override
     public List<String> remedy() {
         return inspector.remedy();
@@ -490,19 +536,26 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * Returns the error for a failure that does not repeat with the same steps. The message points to identity hash
-     * codes as the likely cause, since random numbers, clocks and threads are refused where they are used.
+     * Returns the error for a failure that does not repeat with the same steps. The message names identity hash codes
+     * as the likely cause. Random numbers, clocks and threads cannot be the cause, since pagetwin stops a design as
+     * soon as it uses them.
      */
     @Override
     public RuntimeException notRepeated() {
-        Set<String> identityHashes = loader.identityHashes;
-        String suspects = identityHashes.isEmpty() ? "" : " at " + Phrases.first(3, List.copyOf(identityHashes));
+        Set<String> linesWithIdentityHashes = loader.identityHashes;
+        String suspects = linesWithIdentityHashes.isEmpty()
+                ? ""
+                : " at " + Phrases.first(3, List.copyOf(linesWithIdentityHashes));
         return new Unsupported(className() + ": the design is not deterministic: a failure does not repeat "
                 + "with the same steps; look for identity hash codes" + suspects
                 + ", the order of a hash table, or state that save and load miss");
     }
 
-    /** @throws Unsupported if a field takes a new value after every swap-out */
+    /**
+     * Refuses a design with infinitely many states, for which an exhaustive search would never end.
+     *
+     * @throws Unsupported if a field takes a new value after every swap-out
+     */
     @Override
     public void checkFinite() {
         String field = inspector.findEndlessField();
@@ -529,16 +582,15 @@ public final class UserDesign implements Design {
      * @throws RuntimeException if pagetwin's own code fails
      */
     Kernel boot(Bounds bounds, @Nullable HookRecorder recorder) {
-        // A test may also set a field after the design was loaded.
+        // Check again, since a JUnit test may have set a static field after the design was loaded.
         testStatics.check();
         DesignHooks design = instantiateOrReject(constructorCall);
         try {
             HangDetector.begin(Reference.geometry(bounds));
-            return boot(bounds, design, recorder);
+            return bootInstance(bounds, design, recorder);
         } catch (Throwable e) {
             Throwable failure = Thrown.caught(e);
-            boolean thrownInDesign = Thrown.place(failure) != null;
-            if (!thrownInDesign) {
+            if (!isThrownInDesign(failure)) {
                 throw Thrown.rethrow(failure);
             }
             BadInput bad = new BadInput("design " + name() + ": does not boot, " + Thrown.describe(failure));
@@ -547,13 +599,16 @@ public final class UserDesign implements Design {
         }
     }
 
-    private Kernel boot(Bounds bounds, DesignHooks design, @Nullable HookRecorder recorder) {
-        // The kernel's objects that the design may refer to. A copy of the design's state must not include them.
+    private Kernel bootInstance(Bounds bounds, DesignHooks design, @Nullable HookRecorder recorder) {
+        // Collect the services: the kernel's objects to which the design may keep references. When the design's state
+        // is copied, the services must be left out.
         List<Object> services = new ArrayList<>();
         DesignHooks calledHooks = recorder == null ? design : recorder.wrap(design, services::add);
+        // Paths is the table of the kernel's code paths. Replace the paths that must call the design's hooks.
         Paths paths = Wiring.paths(calledHooks, design.getClass(), services::add);
         // A design without ArchHooks gets the reference's hooks for saving and restoring tags.
         ArchHooks archHooks = calledHooks instanceof ArchHooks hooks ? hooks : Reference.hooks(bounds.profile());
+        // Every page frame starts with non-zero tags, to expose a design that relies on zero tags in a new frame.
         Kernel kernel = Reference.bootWithStaleTags(bounds, archHooks, paths);
         services.add(kernel.tagAccess());
         services.add(kernel.geometry());

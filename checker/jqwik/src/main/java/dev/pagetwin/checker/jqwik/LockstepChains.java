@@ -33,9 +33,12 @@ import net.jqwik.api.state.ActionChain;
 import org.apiguardian.api.API;
 
 /**
- * jqwik's {@link ActionChain}s of mm operations. Running a chain applies each operation to the specification and to a
- * design, and compares the two. A design is the implementation under test, and a preset is a named machine size with a
- * set of operations. "What is checked when" in the manual's design-checks.md has the details.
+ * jqwik's {@link ActionChain}s of mm operations. A chain is a random sequence of actions for a property-based test.
+ * Running a chain applies each operation to the specification and to a design in lockstep, and compares the two. A
+ * design is the implementation under test. A {@link Twin} holds the specification and the design. A preset is a named
+ * machine size with a set of operations, and the reference is pagetwin's own implementation.
+ *
+ * <p>"What is checked when" in the manual's design-checks.md has the details.
  *
  * <pre>
  * &#64;Property
@@ -45,23 +48,27 @@ import org.apiguardian.api.API;
  * Arbitrary&lt;ActionChain&lt;Twin&gt;&gt; chains() { return LockstepChains.of(MyTags.class); }
  * </pre>
  *
- * <p>jqwik draws a small machine, up to 80 actions, and their arguments. An action is a whole call, such as "swap out",
- * or a single step that leaves its call open for a race. {@link ActionChain#run} ends by reading back and freeing all
- * pages. Machines of real size, known counterexamples and exhaustive searches are left to {@link LockstepContract}.
+ * <p>jqwik draws a small machine, up to 80 actions, and their arguments. A kernel call, such as "swap out", consists of
+ * several atomic steps. An action is either a whole call or a single step. After a single step the call is unfinished,
+ * so the next actions race with it. {@link ActionChain#run} ends by reading back and freeing all pages. Machines of
+ * real size, known counterexamples and exhaustive searches are left to {@link LockstepContract}.
  *
- * <p>jqwik shrinks a failing chain, and pagetwin minimises its steps. The property's failure shows the shrunk chain and
- * the minimised steps. It also names a counterexample file, and the command that replays that file. A failing
- * {@code @Always} method of the design is reported in the same way.
+ * <p>jqwik shrinks a failing chain by removing actions, and pagetwin then removes single steps. The property's failure
+ * shows the shrunk chain and the minimised steps. It also names a counterexample file, and the command that replays
+ * that file. A failing {@code @Always} method (an invariant) of the design is reported in the same way.
  *
  * <p>{@link #withAction} and {@link ActionChain#withInvariant} add your own code. A failure of your code gets no file,
  * since {@code pagetwin replay} cannot run your test. An invariant is checked after each action. To check the state
- * after the cleanup, take the result of {@code run()}.
+ * after all pages are freed, take the result of {@code run()}.
  *
  * <p>Instances are immutable: each option returns a copy.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
-    /** The label of the jqwik statistics that count steps: by operation if they took effect, else as "(rejected)". */
+    /**
+     * The label of the jqwik statistics that count steps. A step that took effect is counted under the name of its
+     * operation. Any other step is counted as "(rejected)".
+     */
     public static final String OPERATIONS = "operations";
 
     /** The label of the jqwik statistics that count chains by preset. */
@@ -75,10 +82,14 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /** The requested presets that apply to the design. */
     final List<Preset> presets;
 
+    /** Which steps the chains may take. {@link #where} narrows this. */
     Predicate<Op> allowed = op -> true;
+    /** How strictly the design is compared with the specification. */
     Compare compare;
+    /** The directory for counterexamples and their reports. */
     Path reports = FailureReport.DEFAULT_DIRECTORY;
     int maxSteps = Integer.MAX_VALUE;
+    /** Whether {@link #withFullCoverage} was called. */
     boolean fullCoverage;
 
     /**
@@ -87,15 +98,18 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      */
     List<Tuple2<Integer, Action<Twin>>> ownActions = List.of();
 
-    /** Whether a search in the same test class judges the design's coverage, so that these chains need not. */
+    /**
+     * Whether the same test class also runs {@link LockstepContract#searchAgrees}. That search checks whether enough of
+     * the design was tested, so the chains skip that check.
+     */
     boolean isBesideSearch;
 
     /** Whether the user has restricted the operations with {@link #only}, {@link #without} or {@link #where}. */
     boolean isRestricted;
 
     /**
-     * Whether the design is built into pagetwin. Only built-in designs get calls on whole ranges of pages, since those
-     * calls test the implementation's optimised loops and not a user's hooks.
+     * Whether the design is built into pagetwin. Only built-in designs are tested with calls on whole ranges of pages.
+     * Those calls exist to test pagetwin's own optimised loops.
      */
     boolean isBuiltIn;
 
@@ -107,7 +121,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Chains for your design, under the reference's core mm code.
+     * Chains for your design. The reference's core mm code runs, and calls the methods of your class.
      *
      * @param design a public class with a public constructor without arguments
      * @param presets combinations of features such as {@code swapoff+mremap}, or names from
@@ -132,8 +146,9 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Chains for a built-in design. Unless presets are named or operations are restricted, some chains run on larger
-     * machines, and also make whole calls on ranges of pages. These calls run the implementation's fast loops.
+     * Chains for a built-in design. By default, some chains run on larger machines, and also make calls on whole ranges
+     * of pages, which test the implementation's optimised loops. Naming presets or restricting the operations turns
+     * those chains off.
      *
      * @param design a name from {@code pagetwin list designs}; {@code mte} is the reference
      * @throws BadInput if the design or a preset is unknown, or no preset applies
@@ -156,6 +171,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      */
     @API(status = API.Status.INTERNAL)
     public static LockstepChains of(SeededBug bug, String... presets) {
+        // The faulty variant usually has the name of its original. If no built-in design has that name, use the
+        // variant.
         Design base = Objects.requireNonNullElse(Designs.named(bug.design().name()), bug.design());
         return ofBuiltIn(bug.design(), presets).comparing(Designs.compare(base));
     }
@@ -167,6 +184,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     private static LockstepChains inPresets(Design design, String... names) {
+        // Without names, this selects the default presets. An error message calls the argument "preset".
         return new LockstepChains(design, PresetSelection.of("preset", List.of(names)));
     }
 
@@ -203,14 +221,15 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     public LockstepChains where(Predicate<Op> condition) {
         LockstepChains copy = copy();
         copy.isRestricted = true;
-        // A step may be wrapped together with a concurrent access (a race). The user's condition sees only the step.
+        // An operation may be a Raced, which pairs a step with an access by another CPU. Raced.without unwraps the
+        // step, so that the user's condition need not know about races.
         copy.allowed = allowed.and(op -> condition.test(Raced.without(op)));
         return copy;
     }
 
     /**
-     * Cuts each chain off after so many steps. By default a chain has about 120, and a run of {@link LockstepContract}
-     * at a real size has thousands.
+     * Cuts each chain off after this number of steps. Without a limit, a chain has about 120 steps, and a run of
+     * {@link LockstepContract} on a machine of real size has thousands of steps.
      *
      * @throws BadInput if {@code steps} is not positive
      */
@@ -224,8 +243,9 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Fails the property if an operation never took effect, or a preset that was named got no chain.
-     * Without this, it fails only if no step at all took effect. All chains of a property count together.
+     * Makes the property fail if an operation never took effect, or if no chain ran in a preset that you have named.
+     * Without this option, the property only demands that at least one step took effect. All chains of a property count
+     * together.
      */
     public LockstepChains withFullCoverage() {
         LockstepChains copy = copy();
@@ -234,11 +254,13 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Adds an action of your own. The steps that it takes with {@link Twin#step} are checked and recorded like any
-     * others, but are not restricted. The machine differs from try to try, and jqwik may remove earlier actions. So
-     * take ids from {@code twin.machine().bounds()}, and expect any state. The property fails if the action never runs.
+     * Adds an action of your own. The steps that it takes with {@link Twin#step} are checked and recorded like all
+     * other steps, but {@link #only}, {@link #without} and {@link #where} do not apply to them. Each chain may have a
+     * machine of another size, so take the ids of processes and pages from {@code twin.machine().bounds()}. jqwik may
+     * remove earlier actions, so expect any state. The property fails if the action never runs.
      *
-     * @param weight how often jqwik picks it: a single step has 30, and "swap out" has 10
+     * @param weight how often jqwik picks the action, relative to the other actions. For comparison, a single step has
+     *     the weight 30, and "swap out" has the weight 10
      * @throws BadInput if the weight is not positive
      */
     public LockstepChains withAction(int weight, Action<Twin> action) {
@@ -253,7 +275,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Returns chains that compare all internal state. They also fail where the design behaves correctly, but
+     * Returns chains that compare all internal state. Such chains also fail where the design behaves correctly, but
      * differently from the reference.
      */
     public LockstepChains strict() {
@@ -277,7 +299,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return copy;
     }
 
-    /** Returns chains that do not judge the design's coverage, because {@link LockstepContract#searchAgrees} does. */
+    /** Returns chains that do not check whether enough of the design was tested. See {@link #isBesideSearch}. */
     LockstepChains besideSearch() {
         LockstepChains copy = copy();
         copy.isBesideSearch = true;
@@ -302,8 +324,12 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /** @throws BadInput if the restrictions leave no operation */
     @Override
     public RandomGenerator<ActionChain<Twin>> generator(int genSize) {
-        // get2() is the action of the pair, and get1() its weight.
-        ownActions.forEach(own -> ChainStatistics.current().require((OwnAction) own.get2()));
+        for (Tuple2<Integer, Action<Twin>> weightAndAction : ownActions) {
+            OwnAction action = (OwnAction) weightAndAction.get2();
+            // Make the property fail at its end if this action has never run.
+            ChainStatistics.current().require(action);
+        }
+        // TestSetup builds the chains from this object's options.
         return new TestSetup(this).generator(genSize);
     }
 
@@ -316,6 +342,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     boolean canTake(OpKind kind) {
         for (Preset preset : presets) {
             if (preset.enables(kind)) {
+                // List every step of this kind whose argument values the preset permits.
                 List<Op> ops = kind.all(preset.bounds(), (arg, value) -> preset.enables(kind, arg, value));
                 if (ops.stream().anyMatch(allowed)) {
                     return true;
@@ -339,6 +366,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         }
     }
 
+    /** The kinds of operation with these names. The name of a kernel path stands for all operations of that path. */
     private static Set<OpKind> kindsNamed(String... names) {
         Set<OpKind> kinds = new HashSet<>();
         for (String name : names) {

@@ -33,8 +33,8 @@ import net.jqwik.api.state.ChangeDetector;
 import net.jqwik.api.state.Transformer;
 
 /**
- * The actions from which jqwik builds a chain. They run on a {@link Twin}: the specification and the implementation,
- * stepped together.
+ * The actions from which jqwik builds a chain, which is a random sequence of actions for one test. They run on a
+ * {@link Twin}: the specification and the implementation, stepped together.
  *
  * <p>An action looks at the specification's state, lets jqwik draw what to do in that state, and returns a transformer,
  * which is jqwik's name for the code that does it. The transformer follows a {@link Goal}: a function that gives the
@@ -42,18 +42,20 @@ import net.jqwik.api.state.Transformer;
  * stop before the last step, so that later actions race with the unfinished call.
  *
  * <p>jqwik shrinks a chain by removing actions. So each action must be able to run in any state: a step that is no
- * longer possible is rejected by both sides. Arguments are not shrunk, since jqwik would then draw all later actions
- * anew.
+ * longer possible is rejected by the specification and by the implementation. The arguments of an action are not
+ * shrunk, since jqwik would then draw all later actions anew.
  */
 final class MmActions {
     private static final int MAX_ACTIONS = 80;
 
-    /** The name of the action with which every chain also ends. */
+    /** The name of the action that runs {@link #end}. It may be drawn like other actions, and also ends every chain. */
     static final String CLEANUP = "read back and free all pages";
 
     private final Bounds bounds;
+    /** Draws the steps that fit a state. An arbitrary is jqwik's name for a generator of random values. */
     private final MmArbitraries arbitraries;
-    private final KernelGoals kernel;
+    /** Builds the goals for kernel calls of several steps, such as a swap-out or a migration. */
+    private final KernelGoals goals;
     private final Predicate<Op> allowed;
     private final int maxSteps;
 
@@ -64,14 +66,15 @@ final class MmActions {
     private record FailingSave(Address at, Op.Alloc failure) {}
 
     /**
-     * @param arbitraries the arguments of single steps, which may come from a smaller machine than the preset's
+     * @param preset the size of the machine, and the operations that are enabled
+     * @param arbitraries draws single steps. It may use only a part of the preset's machine
      * @param allowed the user's restriction, which holds for each step of an action
-     * @param maxSteps the steps after which actions do nothing
+     * @param maxSteps the limit on a chain's steps. Once it is reached, further actions do nothing
      */
     MmActions(Preset preset, MmArbitraries arbitraries, Predicate<Op> allowed, int maxSteps) {
         this.bounds = preset.bounds();
         this.arbitraries = arbitraries;
-        this.kernel = new KernelGoals(bounds, allowed.and(op -> preset.enables(Ops.kindOf(op))));
+        this.goals = new KernelGoals(bounds, allowed.and(op -> preset.enables(Ops.kindOf(op))));
         this.allowed = allowed;
         this.maxSteps = maxSteps;
     }
@@ -85,18 +88,19 @@ final class MmActions {
                 .withAction(30, singleStep())
                 .withAction(16, wholeCall())
                 .withAction(24, racingCall())
-                // FORBIDDEN and CONTENDED are thresholds for how interesting the reason of a rejection must be.
+                // Try steps that the state forbids or that must wait, and then only steps that must wait for a task.
                 .withAction(6, rejectedStep(Weights.FORBIDDEN))
                 .withAction(8, rejectedStep(Weights.CONTENDED))
                 .withAction(10, tag())
                 .withAction(3, write())
                 .withAction(5, read())
-                .withAction(10, onFolio("swap out", kernel::swapOut))
-                .withAction(4, partlyOnFolio("swap out", kernel::swapOut))
+                .withAction(10, onFolio("swap out", goals::swapOut))
+                .withAction(4, partlyOnFolio("swap out", goals::swapOut))
                 .withAction(3, failingSwapOut())
-                .withAction(3, onFolio("migrate", kernel::migrate))
-                .withAction(5, partlyOnFolio("migrate", kernel::migrate))
-                .withAction(3, onFolio("unmap for migration", kernel::freeze))
+                .withAction(3, onFolio("migrate", goals::migrate))
+                .withAction(5, partlyOnFolio("migrate", goals::migrate))
+                // To freeze a folio is to replace its PTEs with migration entries.
+                .withAction(3, onFolio("unmap for migration", goals::freeze))
                 .withAction(5, swapoff())
                 .withAction(5, finishAllWork())
                 .withAction(3, Action.just(Transformer.mutate(CLEANUP, this::end)))
@@ -105,8 +109,8 @@ final class MmActions {
     }
 
     /**
-     * Reads back and frees all pages. Many lost tags show only when a page is mapped again, and many leaks only when
-     * all memory is free.
+     * Reads back and frees all pages. Many lost memory tags show only when a page is mapped again, and many leaks only
+     * when all memory is free.
      */
     void end(Twin twin) {
         Cleanup.end(resume(twin));
@@ -130,24 +134,36 @@ final class MmActions {
                 arbitraries.enabledOps(twin.machine()), op -> transformer(OpText.brief(op), () -> wholeCallFrom(op)));
     }
 
-    /** Another CPU uses a PTE in the middle of each step of a call. */
+    /**
+     * Takes a whole call while another CPU uses a PTE in the middle of each step. The drawn value pairs the call's
+     * first step with that race.
+     */
     private Action.Dependent<Twin> racingCall() {
         return twin -> drawOrSkip(
                 arbitraries.racedOps(twin.machine()),
-                raced -> transformer(OpText.brief(raced), () -> withRace(wholeCallFrom(raced.alone()), raced.race())));
+                this::wholeCallWithRace);
     }
 
-    /** For a design with a trylock: another CPU holds that lock in each step of a call. */
+    /** Takes a whole call while another CPU holds a lock of the design, so that the design's trylock fails. */
     Action.Dependent<Twin> callWithBusyLock() {
         return twin -> drawOrSkip(
                 arbitraries.opsWithBusyLock(twin.machine()),
-                raced -> transformer(OpText.brief(raced), () -> withRace(wholeCallFrom(raced.alone()), raced.race())));
+                this::wholeCallWithRace);
+    }
+
+    /** Takes the whole call that begins with the step in {@code raced}, and repeats its race in the later steps. */
+    private Transformer<Twin> wholeCallWithRace(Raced raced) {
+        return transformer(OpText.brief(raced), () -> {
+            Op firstStep = raced.alone();
+            return withRace(wholeCallFrom(firstStep), raced.race());
+        });
     }
 
     /**
      * Tries a step that the specification rejects. The implementation must reject it too.
      *
-     * @param minInterest the lowest {@link Weights#interest} that the reason for the rejection may have
+     * @param minInterest leaves out steps that are rejected for a duller reason. {@link Weights#interest} ranks a
+     *     missing object lowest, then an object that forbids the step, and contention with another task highest
      */
     private Action.Dependent<Twin> rejectedStep(int minInterest) {
         return twin -> drawOrSkip(
@@ -157,16 +173,19 @@ final class MmActions {
 
     // ---- Longer sequences, which random single steps would seldom complete
 
+    /** Faults a page in if necessary, and stores a memory tag in it. */
     private Action.Dependent<Twin> tag() {
         return twin ->
                 drawOrSkip(arbitraries.tagStores(twin.machine()), store -> afterFaults(store, /* write= */ true));
     }
 
+    /** Faults a page in if necessary, and stores data in it. */
     private Action.Dependent<Twin> write() {
         return twin ->
                 drawOrSkip(arbitraries.dataStores(twin.machine()), store -> afterFaults(store, /* write= */ true));
     }
 
+    /** Faults in a page that has no present PTE, and reads it. */
     private Action.Dependent<Twin> read() {
         return twin ->
                 drawOrSkip(arbitraries.faultingLoads(twin.machine()), load -> afterFaults(load, /* write= */ false));
@@ -176,10 +195,13 @@ final class MmActions {
     private Transformer<Twin> afterFaults(Access access, boolean write) {
         return transformer(
                 "fault and " + OpText.brief(access.op()),
-                () -> kernel.access(access.mm(), access.va(), write).then(justStep(access.op())));
+                () -> goals.access(access.mm(), access.va(), write).then(justStep(access.op())));
     }
 
-    /** Does all of some work, such as a swap-out, on a random mapped folio. */
+    /**
+     * Does all steps of some work on a random mapped folio. The work, such as a swap-out, is a function from the
+     * folio's first page frame to a goal.
+     */
     private Action.Dependent<Twin> onFolio(String name, Function<Pfn, Goal> work) {
         return twin -> drawOrSkip(foliosFor(work, twin.machine()), at -> workAt(name, at, work));
     }
@@ -187,31 +209,35 @@ final class MmActions {
     /** Does only the first few steps of some work on a folio, so that the next actions race with its later steps. */
     private Action.Dependent<Twin> partlyOnFolio(String name, Function<Pfn, Goal> work) {
         Arbitrary<Integer> stepCounts = Arbitraries.of(2, 3, 4, 5, 6, 7);
-        return twin -> drawOrSkip(
-                foliosFor(work, twin.machine())
-                        .map(addresses ->
-                                Combinators.combine(addresses, stepCounts).as(PartialWork::new)),
-                partial -> workAt(
-                        partial.steps() + " steps to " + name,
-                        partial.at(),
-                        page -> work.apply(page).firstSteps(partial.steps())));
+        return twin -> {
+            // Pair a random address with a random number of steps.
+            Optional<Arbitrary<PartialWork>> choices = foliosFor(work, twin.machine())
+                    .map(addresses -> Combinators.combine(addresses, stepCounts).as(PartialWork::new));
+            return drawOrSkip(choices, partial -> {
+                Function<Pfn, Goal> firstSteps = page -> work.apply(page).firstSteps(partial.steps());
+                return workAt(partial.steps() + " steps to " + name, partial.at(), firstSteps);
+            });
+        };
     }
 
     /**
-     * Swaps out a folio while the nth allocation for its saved tags fails. A single step can only fail all allocations
-     * or none. The action is left out if the design must allocate exactly as the reference does. {@code refines()} is
-     * false then.
+     * Swaps out a folio while one of the allocations for its saved tags fails, for example the second. The other
+     * actions can only make all of these allocations fail, or none. This action does nothing if the implementation must
+     * allocate exactly as pagetwin's reference implementation does.
      */
     private Action.Dependent<Twin> failingSwapOut() {
-        return twin -> drawOrSkip(
-                foliosFor(kernel::swapOut, twin.machine())
-                        .filter(addresses -> twin.comparison().refines())
-                        .map(addresses -> Combinators.combine(addresses, MmArbitraries.failingAllocations())
-                                .as(FailingSave::new)),
-                save -> workAt(
-                        "swap out tagalloc=" + save.failure(),
-                        save.at(),
-                        page -> withFailure(kernel.swapOut(page), save.failure())));
+        return twin -> {
+            boolean mayAllocateDifferently = twin.comparison().refines();
+            // Pair a random address with a random allocation that fails.
+            Optional<Arbitrary<FailingSave>> choices = foliosFor(goals::swapOut, twin.machine())
+                    .filter(addresses -> mayAllocateDifferently)
+                    .map(addresses -> Combinators.combine(addresses, MmArbitraries.failingAllocations())
+                            .as(FailingSave::new));
+            return drawOrSkip(choices, save -> {
+                Function<Pfn, Goal> swapOut = page -> withFailure(goals.swapOut(page), save.failure());
+                return workAt("swap out tagalloc=" + save.failure(), save.at(), swapOut);
+            });
+        };
     }
 
     /** Draws an address whose folio needs at least one step of the work. Empty if there is no such address. */
@@ -238,26 +264,28 @@ final class MmActions {
         return page == null ? Goal.REACHED : work.apply(m.head(page));
     }
 
+    /** Starts swapoff unless it is running, and brings one swapped-out page back, which Linux calls unuse. */
     private Action.Dependent<Twin> swapoff() {
         return twin -> {
             Machine m = twin.machine();
             return drawOrSkip(
                     MmArbitraries.addresses(
-                            m, at -> hasNextStep(kernel.swapoff(at.mm(), at.va()), m)),
-                    at -> transformer("swapoff and unuse " + text(at), () -> kernel.swapoff(at.mm(), at.va())));
+                            m, at -> hasNextStep(goals.swapoff(at.mm(), at.va()), m)),
+                    at -> transformer("swapoff and unuse " + text(at), () -> goals.swapoff(at.mm(), at.va())));
         };
     }
 
+    /** Finishes all calls that earlier actions have left unfinished. */
     private Action.Dependent<Twin> finishAllWork() {
         return twin -> Arbitraries.just(
-                hasNextStep(kernel.finish(), twin.machine())
-                        ? transformer("finish all work", kernel::finish)
+                hasNextStep(goals.finish(), twin.machine())
+                        ? transformer("finish all work", goals::finish)
                         : Transformer.noop());
     }
 
-    // ---- The implementation's own entry points
+    // ---- Actions that test the implementation's optimised loops and its snapshots
 
-    /** Adds the {@link RangeActions}, which run the fast loops. */
+    /** Adds actions that make a whole call on a range of pages in one step, which runs an optimised loop. */
     ActionChainArbitrary<Twin> withCallsOnRanges(ActionChainArbitrary<Twin> chains) {
         return new RangeActions(bounds, call -> transformer(OpText.brief(call), () -> justStep(call))).addTo(chains);
     }
@@ -271,13 +299,13 @@ final class MmActions {
 
     /** A goal that takes the given step, and then finishes all unfinished calls. */
     private Goal wholeCallFrom(Op first) {
-        return justStep(first).then(kernel.finish());
+        return justStep(first).then(goals.finish());
     }
 
     /** A goal that takes just this step. */
     private static Goal justStep(Op op) {
-        Goal always = m -> op;
-        return always.once();
+        Goal repeatForever = m -> op;
+        return repeatForever.once();
     }
 
     /** Adds the race to each step of the goal in which it is possible. */
@@ -294,25 +322,32 @@ final class MmActions {
     private static Goal withFailure(Goal goal, Op.Alloc failing) {
         return m -> {
             Op op = goal.next(m);
-            // The guard is the precondition of a step. It returns null if the step is possible.
-            return op instanceof SavesTags save && save.withTagalloc(failing).guard(m) == null
-                    ? save.withTagalloc(failing)
-                    : op;
+            if (!(op instanceof SavesTags save)) {
+                return op;
+            }
+            Op failingSave = save.withTagalloc(failing);
+            // The guard returns the reason why a step is rejected, or null.
+            boolean isPossible = failingSave.guard(m) == null;
+            return isPossible ? failingSave : op;
         };
     }
 
-    /** jqwik runs a transformer again for each shrunk chain, so each run needs a new goal. */
+    /**
+     * A transformer that takes steps until the goal is reached. A goal remembers its progress, and jqwik runs a
+     * transformer again for each shrunk chain. So the supplier creates a new goal for each run.
+     */
     private Transformer<Twin> transformer(String text, Supplier<Goal> goal) {
         return Transformer.mutate(text, twin -> resume(twin).reach(goal.get()));
     }
 
-    /** Takes further steps on a twin, within the user's restrictions. */
+    /** Returns a runner that takes further steps on the twin, within the user's restrictions and the limit on steps. */
     private LiveRun resume(Twin twin) {
         return new LiveRun(twin).restrictedTo(allowed).limitedTo(maxSteps);
     }
 
     /**
-     * Turns each choice into a transformer. Without any choice, the result is a no-op, and jqwik draws another action.
+     * Lets jqwik draw one of the choices, and turns that choice into a transformer. If the state offers no choice,
+     * {@code choices} is empty. The result is then a no-op, and jqwik draws another action.
      */
     private static <T> Arbitrary<Transformer<Twin>> drawOrSkip(
             Optional<Arbitrary<T>> choices, Function<T, Transformer<Twin>> action) {

@@ -12,12 +12,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link Growth} times it against the reference implementation.
  *
  * <p>For a fair comparison it keeps the same state and makes the same checks as the reference, even where the benchmark
- * never needs them: nothing here pins a page or maps a file, for example. A call that would have to wait or retry
- * throws {@link IllegalStateException} instead.
+ * never needs them. So some fields are checked but never set: {@code pins}, {@code writeback}, {@code lazyFree} and
+ * {@code tagsLocked}. A call that would have to wait or retry throws {@link IllegalStateException} instead.
  *
  * <p>Everything is identified by a number: {@code mm} is a process, {@code va} a virtual page, {@code pfn} a page frame
  * and {@code slot} a page of the swap device. <em>Tags</em> are arm64's memory tags (MTE), four bits for each 16-byte
- * granule of a page.
+ * granule of a page. Lengths count pages. There is no allocator: the caller passes the first of the consecutive free
+ * frames ({@code firstPfn}) or slots ({@code firstSlot}) that a call is to use.
+ *
+ * <p>{@link Side} is the interface of the memory managers that the benchmark compares.
  */
 final class PlainKernel implements Side {
     private static final int BITS_PER_TAG = 4;
@@ -32,6 +35,7 @@ final class PlainKernel implements Side {
     /**
      * The attributes of a VMA, which are stored for each of its pages.
      *
+     * @param mte whether the VMA has {@code PROT_MTE}, so that its pages have tags
      * @param locked whether the VMA is mlocked
      * @param offset the offset in a shared file, or null for private memory
      */
@@ -54,21 +58,26 @@ final class PlainKernel implements Side {
     /** A page table entry: a present PTE or a swap entry. */
     private sealed interface Entry permits Present, Swapped {}
 
-    /** A PTE that maps the frame {@code page}. It is {@code tagged} if it has the MTE memory attribute. */
-    private record Present(int page, boolean writable, boolean tagged, boolean dirty, boolean young) implements Entry {}
+    /** A PTE that maps the frame {@code pfn}. It is {@code tagged} if it has the MTE memory attribute. */
+    private record Present(int pfn, boolean writable, boolean tagged, boolean dirty, boolean young) implements Entry {}
 
     /** A swap entry. It is {@code exclusive} if its page belonged to this process alone. */
     private record Swapped(int slot, boolean exclusive) implements Entry {}
 
     /** The counterpart of {@code struct page}, with the page's data and tags. */
     private static final class Page {
+        /** The reference count. Each PTE, the swap cache and reclaim hold one reference. */
         int references = 1;
+        /** The number of PTEs that map the page. */
         int mappings;
+        /** The number of pins, as {@code pin_user_pages} takes them. */
         int pins;
+        /** One number that stands for the page's contents. */
         int data;
         Lock lock = Lock.NONE;
         boolean dirty;
         boolean writeback;
+        /** Whether {@code MADV_FREE} allows reclaim to discard the page. */
         boolean lazyFree;
 
         /** {@code PageAnonExclusive}: whether the page belongs to one process alone. */
@@ -118,9 +127,11 @@ final class PlainKernel implements Side {
     /** The tags of swapped-out pages, by slot. Each byte holds two tags, with the even granule in the low four bits. */
     private final Map<Integer, byte[]> savedTags = new HashMap<>();
 
+    /** Whether swapoff has begun. No page may be swapped out afterwards. */
     private boolean inSwapoff;
 
     PlainKernel() {
+        // Process 0 exists from the start.
         createProcess(0);
     }
 
@@ -145,6 +156,7 @@ final class PlainKernel implements Side {
         return Objects.requireNonNull(value);
     }
 
+    /** Refuses the running call unless the condition holds. */
     private static void require(boolean condition) {
         if (!condition) {
             throw new IllegalStateException("refused");
@@ -186,27 +198,36 @@ final class PlainKernel implements Side {
         }
     }
 
-    /** @throws IllegalStateException if the range is not private, writable and empty */
+    /**
+     * Handles a write fault at each page of the range, and stores {@code value} in the new page.
+     *
+     * @throws IllegalStateException if the range is not private, writable and empty
+     */
     @Override
     public void populate(int mm, int va, int len, int firstPfn, int value) {
         for (int i = 0; i < len; i++) {
             Vma vma = vmaAt(mm, va + i);
             require(vma.writable() && !vma.shared() && !lookUp(pageTables, mm).containsKey(va + i));
-            Page allocated = allocate(firstPfn + i, vma.mte());
+            Page allocated = allocate(firstPfn + i, /* withZeroedTags= */ vma.mte());
             allocated.mappings = 1;
             allocated.exclusive = true;
             allocated.data = value;
-            Present pte = new Present(firstPfn + i, /* writable= */ true, vma.mte(), /* dirty= */ true, /* young= */ true);
+            Present pte = new Present(firstPfn + i, /* writable= */ true, /* tagged= */ vma.mte(), /* dirty= */ true, /* young= */ true);
             lookUp(pageTables, mm).put(va + i, pte);
         }
     }
 
-    /** @throws IllegalStateException if a page of the range is not in a tagged VMA */
+    /**
+     * Sets every tag of the range to the benchmark's fixed pattern, which depends on the address and the granule.
+     *
+     * @throws IllegalStateException if a page of the range is not in a tagged VMA
+     */
     @Override
     public void tag(int mm, int va, int len) {
         for (int i = va; i < va + len; i++) {
             require(vmaAt(mm, i).mte());
-            Page page = lookUp(pages, ((Present) entryAt(mm, i)).page());
+            Present pte = (Present) entryAt(mm, i);
+            Page page = lookUp(pages, pte.pfn());
             for (int granule = 0; granule < page.tags.length; granule++) {
                 page.tags[granule] = (byte) BenchmarkProcess.tag(i, granule);
             }
@@ -222,10 +243,11 @@ final class PlainKernel implements Side {
         createProcess(child);
         lookUp(vmas, mm).forEach((va, vma) -> lookUp(vmas, child).put(va, vma.unlocked()));
         for (Map.Entry<Integer, Entry> mapping : lookUp(pageTables, mm).entrySet()) {
+            // As in Linux, the PTEs of a shared file are not copied. The child can fault those pages in.
             if (!vmaAt(mm, mapping.getKey()).shared()) {
-                Entry shared = shareWithChild(mapping.getValue());
-                mapping.setValue(shared);
-                lookUp(pageTables, child).put(mapping.getKey(), shared);
+                Entry copyOnWrite = shareWithChild(mapping.getValue());
+                mapping.setValue(copyOnWrite);
+                lookUp(pageTables, child).put(mapping.getKey(), copyOnWrite);
             }
         }
     }
@@ -233,21 +255,21 @@ final class PlainKernel implements Side {
     /** Counts the child's use of a page or slot, and returns the copy-on-write entry that both processes get. */
     private Entry shareWithChild(Entry entry) {
         if (entry instanceof Present present) {
-            Page page = lookUp(pages, present.page());
+            Page page = lookUp(pages, present.pfn());
             // Linux would copy a pinned page for the child instead of sharing it. The benchmark never needs that.
             require(!(page.exclusive && page.pins > 0));
             page.references++;
             page.mappings++;
             page.exclusive = false;
             return new Present(
-                    present.page(), /* writable= */ false, present.tagged(), present.dirty(), present.young());
+                    present.pfn(), /* writable= */ false, present.tagged(), present.dirty(), present.young());
         }
         Swapped swapped = (Swapped) entry;
         lookUp(slots, swapped.slot()).users++;
         return new Swapped(swapped.slot(), /* exclusive= */ false);
     }
 
-    // ---- zap
+    // ---- exit and munmap
 
     /** @throws IllegalStateException if the process still pins a page */
     @Override
@@ -275,14 +297,16 @@ final class PlainKernel implements Side {
         Entry entry = lookUp(pageTables, mm).remove(va);
         lookUp(pins, mm).remove(va);
         if (entry instanceof Present present) {
-            Page page = lookUp(pages, present.page());
+            Page page = lookUp(pages, present.pfn());
             page.dirty |= present.dirty();
             removeMapping(page);
-            freeSwapCache(present.page(), page);
-            putPage(present.page(), page);
+            freeSwapCache(present.pfn(), page);
+            putPage(present.pfn(), page);
         } else if (entry instanceof Swapped swapped) {
             int slot = swapped.slot();
             swapFree(slot);
+            // The slot is gone if this entry was its last user. Otherwise its page may still be in the swap cache, and
+            // may now be unused.
             Slot remainingSlot = slots.get(slot);
             Integer cachedPfn = remainingSlot == null ? null : remainingSlot.cachedPfn;
             if (cachedPfn != null) {
@@ -291,6 +315,7 @@ final class PlainKernel implements Side {
         }
     }
 
+    /** Counts one PTE less for the page. A page without any PTE belongs to no process. */
     private static void removeMapping(Page page) {
         page.mappings--;
         if (page.mappings == 0) {
@@ -298,16 +323,21 @@ final class PlainKernel implements Side {
         }
     }
 
-    /** Removes a page from the swap cache if it is unmapped and idle, and no swap entry refers to its slot. */
+    /**
+     * Removes a page from the swap cache if it is neither mapped, locked nor under writeback, and no swap entry refers
+     * to its slot.
+     */
     private void freeSwapCache(int pfn, Page page) {
         Integer slot = page.slot;
         boolean isIdle = page.lock == Lock.NONE && !page.writeback;
         if (page.mappings == 0 && slot != null && isIdle && lookUp(slots, slot).users == 0) {
+            // The copy in swap is about to go, so the page holds the only copy of its data.
             page.dirty = true;
             deleteFromSwapCache(pfn, page, slot);
         }
     }
 
+    /** Separates a page from its slot, and drops the swap cache's reference to the page. */
     private void deleteFromSwapCache(int pfn, Page page, int slot) {
         page.slot = null;
         lookUp(slots, slot).cachedPfn = null;
@@ -347,26 +377,31 @@ final class PlainKernel implements Side {
             lookUp(vmas, mm).put(i, vma);
             Entry entry = table.get(i);
             if (entry instanceof Present present) {
-                Page page = lookUp(pages, present.page());
+                Page page = lookUp(pages, present.pfn());
                 require(!page.tagsLocked);
                 if (vma.mte() && !page.tagged) {
                     clearTags(page);
                 }
                 Present readOnly =
-                        new Present(present.page(), /* writable= */ false, vma.mte(), present.dirty(), present.young());
+                        new Present(present.pfn(), /* writable= */ false, /* tagged= */ vma.mte(), present.dirty(), present.young());
                 table.put(i, readOnly);
             }
         }
     }
 
-    /** @throws IllegalStateException if the range is not within one VMA */
+    /**
+     * Moves the range to the address {@code to}, and unmaps whatever was there.
+     *
+     * @throws IllegalStateException if the range is not within one VMA
+     */
     @Override
     public void mremap(int mm, int va, int len, int to) {
-        Vma first = vmaAt(mm, va);
+        Vma firstVma = vmaAt(mm, va);
         for (int i = 0; i < len; i++) {
             Vma vma = lookUp(vmas, mm).remove(va + i);
-            require(first.equals(vma));
-            Vma replaced = lookUp(vmas, mm).put(to + i, first);
+            // VMAs are stored per page, so equal attributes mean the same VMA.
+            require(firstVma.equals(vma));
+            Vma replaced = lookUp(vmas, mm).put(to + i, firstVma);
             if (replaced != null) {
                 zap(mm, to + i);
             }
@@ -380,20 +415,25 @@ final class PlainKernel implements Side {
 
     // ---- swap
 
-    /** @throws IllegalStateException if a page has another reference, and so cannot be freed */
+    /**
+     * Takes each page through all stages of reclaim: allocates a slot, unmaps the page, writes it, and frees it.
+     *
+     * @throws IllegalStateException if a page has another reference, and so cannot be freed
+     */
     @Override
     public void swapOut(int mm, int va, int len, int firstSlot) {
         for (int i = 0; i < len; i++) {
             Present entry = (Present) entryAt(mm, va + i);
-            Page page = lookUp(pages, entry.page());
-            addToSwap(entry.page(), page, firstSlot + i);
+            Page page = lookUp(pages, entry.pfn());
+            addToSwap(entry.pfn(), page, firstSlot + i);
             unmap(mm, va + i, entry, page, firstSlot + i);
             writeToSwap(page, firstSlot + i);
             // Only the swap cache and reclaim may still hold the page.
             require(page.references == 2 && !page.dirty && !page.writeback);
             page.lock = Lock.NONE;
-            deleteFromSwapCache(entry.page(), page, firstSlot + i);
-            putPage(entry.page(), page);
+            deleteFromSwapCache(entry.pfn(), page, firstSlot + i);
+            // Drop reclaim's reference, which is the last one.
+            putPage(entry.pfn(), page);
         }
     }
 
@@ -409,6 +449,7 @@ final class PlainKernel implements Side {
         boolean slotWasFree = slots.put(slotNumber, slot) == null;
         require(slotWasFree);
         page.slot = slotNumber;
+        // The new slot does not hold the page's data yet.
         page.dirty = true;
     }
 
@@ -416,6 +457,7 @@ final class PlainKernel implements Side {
     private void unmap(int mm, int va, Present entry, Page page, int slot) {
         require(!vmaAt(mm, va).locked() && page.pins == 0);
         lookUp(slots, slot).users++;
+        // The exclusive flag moves from the page to the swap entry.
         boolean exclusive = page.exclusive;
         page.exclusive = false;
         page.dirty |= entry.dirty();
@@ -429,6 +471,7 @@ final class PlainKernel implements Side {
         Slot slot = lookUp(slots, slotNumber);
         require(page.mappings == 0 && page.dirty && slot.users > 0);
         if (page.tagged) {
+            // Pack two tags into each byte.
             byte[] packed = new byte[BenchmarkProcess.GRANULES / 2];
             for (int granule = 0; granule < BenchmarkProcess.GRANULES; granule++) {
                 packed[granule / 2] |= (byte) (page.tags[granule] << shiftOf(granule));
@@ -440,6 +483,8 @@ final class PlainKernel implements Side {
     }
 
     /**
+     * Handles a read fault at each page of the range. The page is read directly, and does not enter the swap cache.
+     *
      * @throws IllegalStateException if a page is unreadable, or its slot is shared, in the swap cache, or already being
      *     read
      */
@@ -487,11 +532,11 @@ final class PlainKernel implements Side {
         }
         page.mappings++;
         lookUp(pageTables, mm)
-                .put(va, new Present(pfn, /* writable= */ false, vma.mte(), /* dirty= */ false, /* young= */ true));
+                .put(va, new Present(pfn, /* writable= */ false, /* tagged= */ vma.mte(), /* dirty= */ false, /* young= */ true));
     }
 
     /**
-     * Walks every page table for swap entries.
+     * Brings every swapped-out page back into memory. The pages are found by walking all page tables.
      *
      * @throws IllegalStateException if a slot is still in use afterwards
      */
@@ -500,14 +545,16 @@ final class PlainKernel implements Side {
         inSwapoff = true;
         int nextFreePfn = firstPfn;
         for (Map.Entry<Integer, Map<Integer, Entry>> table : pageTables.entrySet()) {
-            List<Integer> swapped = new ArrayList<>();
+            int mm = table.getKey();
+            List<Integer> swappedAddresses = new ArrayList<>();
             table.getValue().forEach((va, entry) -> {
                 if (entry instanceof Swapped) {
-                    swapped.add(va);
+                    swappedAddresses.add(va);
                 }
             });
-            for (int va : swapped) {
-                nextFreePfn = unuse(table.getKey(), va, (Swapped) lookUp(table.getValue(), va), nextFreePfn);
+            for (int va : swappedAddresses) {
+                Swapped swapEntry = (Swapped) lookUp(table.getValue(), va);
+                nextFreePfn = unuse(mm, va, swapEntry, nextFreePfn);
             }
         }
         require(slots.isEmpty());
@@ -515,8 +562,10 @@ final class PlainKernel implements Side {
     }
 
     /**
-     * Replaces one swap entry with a present PTE, and reads the page into {@code freePfn} unless it is in the swap
-     * cache. Returns the next free PFN.
+     * Like Linux's {@code unuse_pte}, replaces one swap entry with a present PTE. If the page is not in the swap cache,
+     * it is first read into the frame {@code freePfn}.
+     *
+     * @return the next free PFN, which is still {@code freePfn} if no page was read
      */
     private int unuse(int mm, int va, Swapped entry, int freePfn) {
         Slot slot = lookUp(slots, entry.slot());
@@ -538,6 +587,7 @@ final class PlainKernel implements Side {
         map(mm, va, cachedPfn, page);
         swapFree(entry.slot());
         if (slot.users == 0) {
+            // The copy in swap is about to go, so the page holds the only copy of its data.
             page.dirty = true;
             deleteFromSwapCache(cachedPfn, page, entry.slot());
         }
@@ -546,6 +596,10 @@ final class PlainKernel implements Side {
 
     // ---- final state
 
+    /**
+     * Describes the entry at an address, with its page or slot. The benchmark compares these texts to check that the
+     * memory managers end in the same state.
+     */
     @Override
     public String describe(int mm, int va) {
         Map<Integer, Entry> table = pageTables.get(mm);
@@ -557,7 +611,7 @@ final class PlainKernel implements Side {
                     + " tags=" + (packed == null ? "none" : TagDigits.packed(packed));
         }
         if (entry instanceof Present present) {
-            Page page = lookUp(pages, present.page());
+            Page page = lookUp(pages, present.pfn());
             return (present.writable() ? "rw" : "ro") + (present.tagged() ? " tagged" : "")
                     + (present.dirty() ? " dirty" : "") + " refs=" + page.references + " maps=" + page.mappings
                     + " data=" + page.data + (page.exclusive ? " exclusive" : "")

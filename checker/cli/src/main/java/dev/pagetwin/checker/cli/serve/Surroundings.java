@@ -30,33 +30,34 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The page of memory that the user has selected in the browser, and the steps that are "near" it.
+ * The page of memory that the user has selected in the browser's step-by-step view of a run, and the steps that are
+ * "near" it.
  *
- * <p>A machine has far too many possible steps to offer or to search them all, and most are alike: one free frame is as
- * good as the next. So this class picks a few values for each kind of argument: the selected address and its
- * neighbours, the frames and swap slots behind them, and some free frames and slots. {@link #steps} combines these
- * values into steps.
+ * <p>A step is one atomic kernel operation with its arguments. The modelled machine has far too many possible steps to
+ * offer or to search them all, and most are alike: one free page frame is as good as the next. So this class picks a
+ * few values for each kind of argument: the selected address and its neighbours, the frames and swap slots behind them,
+ * and some free frames and slots. {@link #steps} combines these values into steps.
  *
  * @param machine the current state of the specification
  * @param mm the process of the selected page
  * @param va the virtual address of the selected page
  */
 public record Surroundings(Machine machine, MmId mm, Va va) {
-    /**
-     * A limit with two uses. If the machine has at most this many addresses or folios, all of them count as near. And
-     * at most this many unmapped folios, and this many unused slots, are added to the near values.
-     */
-    private static final int FEW = 4;
+    /** If the machine has at most this many addresses, all of them count as near. The same holds for folios. */
+    private static final int SMALL_MACHINE = 4;
+
+    /** The most folios, and the most slots, that count as near although no near address leads to them. */
+    private static final int MAX_EXTRA_VALUES = 4;
 
     /**
      * Selects the page with this name, such as {@code A v0} for address v0 of process A. For an empty name, selects the
-     * page at which the run has failed, or else the last page that a step has named.
+     * page at which the run has failed, or, if the run has not failed, the last page that was an argument of a step.
      *
      * @throws BadInput if the machine has no such page
      */
     static Surroundings of(ChosenRun run, String name) {
         if (name.isEmpty()) {
-            return run.hasFailed() ? ofFailure(run) : lastNamed(run);
+            return run.hasFailed() ? ofFailure(run) : lastUsed(run);
         }
         return all(run.machine()).stream()
                 .filter(page -> page.name().equals(name))
@@ -72,26 +73,26 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         int previousStep = Math.max(recording.firstStep(), end.step() - 1);
         Machine before = recording.after(previousStep).spec().machine();
         Divergence failure = run.divergence();
-        // A failure lists the differences between the specification and the implementation. Each difference has a
-        // place, such as a process and an address, or a page frame. This tests whether the first place mentions a given
-        // name.
-        Predicate<String> isNamed = symbol -> !failure.differences().isEmpty()
+        // A failure lists the differences between the specification and the implementation. This predicate tests
+        // whether the first difference concerns the object with a given name, such as the process A or the address v0.
+        Predicate<String> isInFirstDifference = symbol -> !failure.differences().isEmpty()
                 && failure.differences().get(0).place().mentions(symbol);
-        // A contpte block is torn if only some of its PTEs have PTE_CONT.
+        // A contpte block is a group of adjacent PTEs that share a TLB entry. The block is torn if only some of its
+        // PTEs have the bit PTE_CONT.
         Predicate<Surroundings> hasTornContpteBlock = page -> Projection.isTorn(end, page.mm, page.va);
         Predicate<Surroundings> addressDiffers =
-                page -> isNamed.test(page.mm.symbol()) && isNamed.test(page.va.symbol());
+                page -> isInFirstDifference.test(page.mm.symbol()) && isInFirstDifference.test(page.va.symbol());
         Predicate<Surroundings> frameOrSlotDiffers =
-                page -> page.frameAndSlot(page.machine).stream().anyMatch(isNamed);
+                page -> page.frameAndSlot(page.machine).stream().anyMatch(isInFirstDifference);
         Predicate<Surroundings> formerFrameOrSlotDiffers =
-                page -> page.frameAndSlot(before).stream().anyMatch(isNamed);
+                page -> page.frameAndSlot(before).stream().anyMatch(isInFirstDifference);
         Predicate<Surroundings> movedInLastStep =
                 page -> !page.frameAndSlot(page.machine).equals(page.frameAndSlot(before));
         List<Predicate<Surroundings>> clues = List.of(
                 hasTornContpteBlock, addressDiffers, frameOrSlotDiffers, formerFrameOrSlotDiffers, movedInLastStep);
 
-        // If several pages fit a clue, the page that a step has named last wins.
-        Surroundings last = lastNamed(run);
+        // If several pages fit a clue, prefer the page that was last an argument of a step, so put that page first.
+        Surroundings last = lastUsed(run);
         List<Surroundings> pages = new ArrayList<>(List.of(last));
         pages.addAll(all(run.machine()));
         for (Predicate<Surroundings> clue : clues) {
@@ -113,10 +114,11 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
     /**
      * The page of the last step whose first arguments are a process and an address, or else the machine's first page.
      */
-    private static Surroundings lastNamed(ChosenRun run) {
+    private static Surroundings lastUsed(ChosenRun run) {
         Surroundings last = new Surroundings(run.machine(), MmId.of(0), Va.of(0));
         for (Op op : run.ops()) {
             List<OpKind.Arg> args = Ops.kindOf(op).args();
+            // Arg.of(op) is the value that the argument has in this step.
             if (args.size() > 1
                     && args.get(0).of(op) instanceof MmId owner
                     && args.get(1).of(op) instanceof Va address) {
@@ -148,9 +150,11 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
     }
 
     /**
-     * Appends default values, such as {@code mm=A va=v0}, for the arguments that a typed line omits.
+     * Appends default values, such as {@code mm=A va=v0}, for the arguments that the user has omitted from a typed
+     * command. The defaults are the selected process and address, the {@link #child} for a fork, and the {@link #hole}
+     * as the target ({@code to}) of mremap.
      *
-     * @param accepted the names of the arguments that the line's step or move has
+     * @param accepted the names of the arguments that the typed command takes
      * @param defaultable the arguments to fill in, from among {@code mm}, {@code va}, {@code child} and {@code to}
      */
     public String complete(String line, List<String> accepted, String... defaultable) {
@@ -166,17 +170,19 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
 
     /** The number of pages in the largest folio that the machine can map. */
     public int folioPages() {
-        return Math.min(1 << machine.bounds().order(), machine.bounds().vas());
+        int pagesOfLargestOrder = 1 << machine.bounds().order();
+        int addressesPerProcess = machine.bounds().vas();
+        return Math.min(pagesOfLargestOrder, addressesPerProcess);
     }
 
     /** The selected address, aligned down to the size of the largest folio. */
     public Va folioStart() {
-        return Va.of(va.index() / folioPages() * folioPages());
+        return Va.of(va.index() - va.index() % folioPages());
     }
 
     /**
-     * Where mremap can move the page or its folio: the first other aligned address at which no process has a VMA.
-     * Without such an address, returns the selected address.
+     * Where mremap can move the page or its folio: the first address that is aligned for a folio, lies outside the
+     * selected folio, and has no VMA in any process. Without such an address, returns the selected address.
      */
     public Va hole() {
         for (int index = 0; index < machine.bounds().vas(); index += folioPages()) {
@@ -192,9 +198,9 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
     /** The near addresses: first the selected one, then its folio's start, a {@link #hole}, and some neighbours. */
     public List<Va> addresses() {
         Set<Va> addresses = new LinkedHashSet<>(List.of(va, folioStart(), hole()));
-        if (machine.bounds().vas() <= FEW) {
+        if (machine.bounds().vas() <= SMALL_MACHINE) {
             addresses.addAll(machine.bounds().vaIds());
-        } else if (machine.bounds().inRange(va, 2)) {
+        } else if (machine.bounds().inRange(va, /* len= */ 2)) {
             // The next address exists. Add it, because reclaim and migration go through a folio PTE by PTE.
             addresses.add(va.plus(1));
         }
@@ -212,14 +218,16 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
             if (!space.vmas().has(address)) {
                 return false;
             }
+            // The attributes of a VMA are stored for each page, so a VMA begins where the attributes change.
             return address.index() == 0
                     || !Objects.equals(space.vmas().get(address), space.vmas().get(address.plus(-1)));
         });
     }
 
     /**
-     * The possible steps near the page. If an operation has no possible step, the list holds its step that is closest
-     * to being possible, so that the browser can say why that step is refused.
+     * The possible steps near the page. A kind of operation, such as mremap, may have no possible step. The list then
+     * holds one impossible step of that kind, which comes closest to being possible. The browser shows why that step is
+     * refused.
      */
     List<Op> steps() {
         List<Op> steps = new ArrayList<>();
@@ -240,16 +248,19 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         return new Surroundings(later, mm, va);
     }
 
-    /** The values of an argument, the most usual first. */
+    /**
+     * The values to try for an argument, the most usual first. These are the {@link #preferred} values that are legal
+     * on this machine, and null if the argument is optional.
+     */
     private List<@Nullable Object> valuesOf(OpKind.Arg arg) {
-        List<@Nullable Object> domain = arg.domain(machine.bounds());
+        List<@Nullable Object> legalValues = arg.domain(machine.bounds());
         List<? extends Object> preferred = preferred(arg);
         if (preferred.isEmpty()) {
-            return domain;
+            return legalValues;
         }
         List<@Nullable Object> values = new ArrayList<>();
         for (Object value : new LinkedHashSet<Object>(preferred)) {
-            if (domain.contains(value)) {
+            if (legalValues.contains(value)) {
                 values.add(value);
             }
         }
@@ -269,10 +280,13 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         }
         return switch (arg.name()) {
             case "slot" -> slots();
+            // The offset in the shmem file.
             case "off" -> List.of(offset());
             case "len", "size" -> List.of(1, folioPages());
             case "order" -> List.of(machine.bounds().order());
+            // 1 comes first, since a new page already holds 0.
             case "tag", "data" -> List.of(1, 0);
+            // A granule is the part of a page that one memory tag covers.
             case "granule" -> List.of(0);
             case "objects", "at" -> List.of(1);
             case "write", "mte" -> List.of(true, false);
@@ -296,26 +310,30 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         return places;
     }
 
-    /** The near page frames: the folios at the near addresses, a few unmapped folios, and a free frame of each kind. */
+    /**
+     * The near page frames: the folios at the near addresses, a few unmapped folios, a few free frames, and a frame
+     * that is unavailable for data.
+     */
     private List<Pfn> frames() {
         List<Pfn> frames = new ArrayList<>();
         for (PagePlace place : places()) {
             Pfn frame = place.frame();
             if (frame != null) {
+                // Steps name a folio by its first frame, the head.
                 frames.add(machine.head(frame));
             }
         }
         // Add folios that no address leads to, or all folios of a small machine.
         machine.folios().keys().stream()
-                .filter(head -> machine.folios().size() <= FEW || machine.mappingsOfFolio(head) == 0)
-                .limit(FEW)
+                .filter(head -> machine.folios().size() <= SMALL_MACHINE || machine.mappingsOfFolio(head) == 0)
+                .limit(MAX_EXTRA_VALUES)
                 .forEach(frames::add);
         List<Pfn> free = machine.bounds().pfns().stream()
                 .filter(frame -> machine.free(frame) && !machine.unavailableForData(frame))
                 .toList();
-        // Add free frames that can have tags, and one free frame inside a block of tag storage, which is memory that
-        // can hold the tags of other frames.
-        frames.addAll(firstFree(free.stream().filter(machine::taggable).toList()));
+        // Add free frames that can have memory tags.
+        frames.addAll(pickForPageAndFolio(free.stream().filter(machine::taggable).toList()));
+        // Add one free frame inside a block of tag storage. Such a block holds either data or other frames' tags.
         free.stream()
                 .filter(frame -> machine.blockAround(frame) != null)
                 .limit(1)
@@ -343,20 +361,21 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         Predicate<SlotId> isFree = slot -> machine.slot(slot).state() == SlotState.FREE;
         machine.bounds().slotIds().stream()
                 .filter(slot -> !isFree.test(slot) && machine.users(slot) == 0)
-                .limit(FEW)
+                .limit(MAX_EXTRA_VALUES)
                 .forEach(slots::add);
         for (SwapDeviceId device : machine.bounds().deviceIds()) {
-            slots.addAll(firstFree(
+            slots.addAll(pickForPageAndFolio(
                     machine.bounds().slotsOf(device).stream().filter(isFree).toList()));
         }
         return slots;
     }
 
     /**
-     * Picks up to two frames or slots from a list of free ones in rising order. The first pick is the first of the
-     * list. The second pick is the start of the first aligned range that can hold a large folio.
+     * Picks up to two frames or slots from a list of free ones in rising order. The first element of the list is picked
+     * for a single page. For a large folio, the start of the first aligned range of enough free elements is picked too,
+     * if there is such a range.
      */
-    private <T extends Id> List<T> firstFree(List<T> free) {
+    private <T extends Id> List<T> pickForPageAndFolio(List<T> free) {
         int lastOffset = folioPages() - 1;
         for (int i = 0; i + lastOffset < free.size(); i++) {
             int start = free.get(i).index();

@@ -53,14 +53,14 @@ import java.util.function.Function;
 /**
  * A configuration of the Kryo serialisation library that either copies an object exactly or refuses it.
  * {@link FieldCopier} uses it to save and load the state of a design (the implementation under test) in an exhaustive
- * search.
+ * search, which returns to earlier states to try every possible step.
  *
  * <p>By default, Kryo silently drops transient fields, the fields of a collection's subclass and the access order of a
  * map. A search on such copies could pass a wrong design. So {@link #getDefaultSerializer} lists the classes that can
  * be copied, and any other class throws a {@link KryoException}.
  *
- * <p>The search also compares states by their bytes. So hash tables are written in a fixed order, which
- * {@link EntryOrder} gives.
+ * <p>The search also compares states by their bytes. Equal hash tables must therefore give equal bytes, so their
+ * entries are sorted before they are written.
  */
 @SuppressWarnings({"rawtypes", "unchecked"}) // Kryo's signatures have raw types
 final class ExactKryo extends Kryo {
@@ -94,8 +94,8 @@ final class ExactKryo extends Kryo {
             Set.of(HashSet.class, HashMap.class, ConcurrentHashMap.class, IdentityHashMap.class);
 
     /**
-     * The JDK's superclasses that have no state to copy. Libraries build their collections on these.
-     * {@code AbstractMap} only caches views, which it creates again when needed.
+     * The JDK's superclasses that have no state to copy. Third-party libraries build their collections on these
+     * classes. {@code AbstractMap} only caches views, which it creates again when needed.
      */
     private static final Set<Class<?>> STATELESS_BASES =
             Set.of(Object.class, AbstractCollection.class, AbstractSet.class, AbstractQueue.class, AbstractMap.class);
@@ -108,13 +108,22 @@ final class ExactKryo extends Kryo {
     private static final int DEFAULT_CAPACITY = 16;
     private static final float DEFAULT_LOAD_FACTOR = 0.75f;
 
-    private final LibraryCollections collections = new LibraryCollections();
-    private final EntryOrder order;
+    /**
+     * The serializer for the collections of third-party libraries, and for the user's subclasses of
+     * {@code AbstractMap}.
+     */
+    private final LibraryCollections libraryCollections = new LibraryCollections();
+    /** Sorts the entries of a hash table. */
+    private final EntryOrder entryOrder;
+    /** The serializer for read-write locks. */
     private final ReadWriteLocks readWriteLocks = new ReadWriteLocks();
-    private final TagAccess buffers;
+    /** The kernel's allocator of tag buffers: the byte arrays in which a design saves the memory tags of a page. */
+    private final TagAccess tagAllocator;
 
-    @SuppressWarnings("nullness:method.invocation") // the fields are set first
-    ExactKryo(DesignHooks design, TagAccess buffers) {
+    @SuppressWarnings("nullness:method.invocation") // the fields are assigned before any method of this object is called
+    ExactKryo(DesignHooks design, TagAccess tagAllocator) {
+        // Kryo writes an object once, and writes only a reference when it meets the object again. This preserves shared
+        // objects and cycles.
         super(new MapReferenceResolver() {
             @Override
             public boolean useReferences(Class type) {
@@ -122,21 +131,26 @@ final class ExactKryo extends Kryo {
                 return type != String.class && super.useReferences(type);
             }
         });
-        this.order = new EntryOrder(design);
-        this.buffers = buffers;
+        this.entryOrder = new EntryOrder(design);
+        this.tagAllocator = tagAllocator;
+        // The design's classes are not known in advance.
         setRegistrationRequired(false);
+        // Do not rely on declared type arguments: write the actual class of each element.
         setOptimizedGenerics(false);
+        // The design's fields are written one by one, and may share objects. So keep the references between fields.
         setAutoReset(false);
         setClassLoader(
                 Objects.requireNonNullElse(design.getClass().getClassLoader(), ClassLoader.getSystemClassLoader()));
         register(ClosureSerializer.Closure.class, new StatelessFunctions(design.getClass()));
+        // A registered class is written as a small number instead of its name.
         COPIED_BY_KRYO.forEach(this::register);
         List.of(byte[].class, HashMap.class, HashSet.class, LinkedHashMap.class).forEach(this::register);
     }
 
     /**
-     * Declares lambdas, loggers and the JDK's comparators to be closures. Kryo gives all closures the serializer that
-     * the constructor has registered for them, {@link StatelessFunctions}.
+     * Whether the class is a lambda, a logger or one of the JDK's comparators. Kryo cannot copy these field by field.
+     * It hands every class for which this method returns true to {@link StatelessFunctions}, the serializer that the
+     * constructor has registered for closures.
      */
     @Override
     public boolean isClosure(Class type) {
@@ -146,8 +160,8 @@ final class ExactKryo extends Kryo {
     @Override
     public void reset() {
         super.reset();
-        order.reset();
-        collections.reset();
+        entryOrder.reset();
+        libraryCollections.reset();
         readWriteLocks.reset();
     }
 
@@ -179,19 +193,21 @@ final class ExactKryo extends Kryo {
         if (type == HashSet.class) {
             return serializer(this::writeSet, this::readSet);
         }
+        // EclipseTable describes a hash table class of the library Eclipse Collections. It is null for other classes.
         EclipseTable eclipse = EclipseTable.of(type);
         if (eclipse != null) {
-            return serializer((out, table) -> writeTable(out, eclipse, table), in -> readTable(in, eclipse));
+            return serializer((out, table) -> writeEclipseTable(out, eclipse, table), in -> readEclipseTable(in, eclipse));
         }
         if (ReadWriteLocks.covers(type)) {
             return readWriteLocks;
         }
         if (type == ReentrantLock.class) {
+            // A lock's state is the number of times that it is held.
             return serializer(
-                    (Output out, ReentrantLock lock) -> out.writeInt(lock.getHoldCount()), ExactKryo::readLock);
+                    (Output out, ReentrantLock lock) -> out.writeInt(lock.getHoldCount()), ExactKryo::readReentrantLock);
         }
         if (type == StampedLock.class) {
-            // There is nothing to save, since a hook must return with no lock held.
+            // There is nothing to save, since the state is saved between calls of the design, when no lock may be held.
             return serializer((Output out, StampedLock lock) -> {}, in -> new StampedLock());
         }
         if (COPIED_BY_JAVA.contains(type)) {
@@ -201,9 +217,10 @@ final class ExactKryo extends Kryo {
             return super.getDefaultSerializer(type);
         }
         if (hasOnlyOwnFields(type) && LibraryCollections.covers(type)) {
-            return collections;
+            return libraryCollections;
         }
-        // An ordinary class is copied field by field, unless it is an iterator or view that checks a modCount.
+        // An ordinary class is copied field by field. A library's iterator or sublist is refused: the copy of its
+        // collection loses the count of modifications (modCount), so it would report a concurrent modification.
         if (hasOnlyOwnFields(type) && !LibraryCollections.watchesModCount(type)) {
             FieldSerializer.FieldSerializerConfig config = new FieldSerializer.FieldSerializerConfig();
             config.setSerializeTransient(true);
@@ -222,7 +239,10 @@ final class ExactKryo extends Kryo {
                 || type.getName().startsWith("java.util.ImmutableCollections$");
     }
 
-    /** A serializer that throws when it is used. Its message completes "cannot copy". */
+    /**
+     * A serializer that throws when it is used. The message is just the class, such as "a java.util.WeakHashMap".
+     * {@link FieldCopier} builds the sentence for the user around it.
+     */
     private static Serializer<Object> refusingSerializer(Class<?> type) {
         String description = "a " + type.getName();
         return serializer(
@@ -234,15 +254,19 @@ final class ExactKryo extends Kryo {
                 });
     }
 
-    /** See {@link LibraryCollections#check}. */
+    /**
+     * Checks that each library collection that was just written or read can still find all its entries, and throws a
+     * {@link KryoException} otherwise. Returns the number of collections checked.
+     */
     int checkCollections() {
-        return collections.check();
+        return libraryCollections.check();
     }
 
     /**
      * Whether all state of the class is in fields that reflection can read, and none is in a superclass from the JDK.
      */
     static boolean hasOnlyOwnFields(Class<?> type) {
+        // Find the nearest superclass from the JDK. Reflection cannot read its fields, so it must have no state.
         Class<?> base = type;
         while (base != null && !ObjectGraph.isJdk(base)) {
             base = base.getSuperclass();
@@ -250,6 +274,7 @@ final class ExactKryo extends Kryo {
         return base != null && STATELESS_BASES.contains(base);
     }
 
+    /** Builds a serializer from a function that writes and a function that reads. */
     private static <T extends Object> Serializer<T> serializer(
             BiConsumer<Output, T> writer, Function<Input, T> reader) {
         return new Serializer<T>() {
@@ -270,26 +295,27 @@ final class ExactKryo extends Kryo {
      * come from that allocator too, so that the design can free it.
      */
     private void writeBytes(Output out, byte[] bytes) {
-        out.writeBoolean(buffers.isAllocated(bytes));
+        out.writeBoolean(tagAllocator.isAllocated(bytes));
         out.writeVarInt(bytes.length, /* optimizePositive= */ true);
         out.writeBytes(bytes);
     }
 
     private byte[] readBytes(Input in) {
         boolean isTagBuffer = in.readBoolean();
-        byte[] allocated = isTagBuffer ? buffers.allocateTagStorage() : null;
+        byte[] allocated = isTagBuffer ? tagAllocator.allocateTagStorage() : null;
         int length = in.readVarInt(/* optimizePositive= */ true);
         byte[] bytes = allocated == null ? new byte[length] : allocated;
         in.readBytes(bytes);
         return bytes;
     }
 
+    /** Writes a map. A {@code LinkedHashMap} keeps its order, which is part of its state. Other maps are sorted. */
     private void writeMap(Output out, Map<Object, Object> map) {
         if (map instanceof LinkedHashMap<Object, Object> linked) {
             out.writeBoolean(isAccessOrdered(linked));
             writeEntries(out, TableEntry.of(map));
         } else {
-            writeEntries(out, order.sorted(map));
+            writeEntries(out, entryOrder.sorted(map));
         }
     }
 
@@ -302,14 +328,18 @@ final class ExactKryo extends Kryo {
         }
     }
 
+    /**
+     * Writes a hash table of Eclipse Collections: first its custom hash function, if it has one, and then its entries.
+     */
     @SuppressWarnings("nullness:argument") // Kryo writes null too
-    private void writeTable(Output out, EclipseTable type, Object table) {
+    private void writeEclipseTable(Output out, EclipseTable type, Object table) {
         writeClassAndObject(out, type.hashingStrategy(table));
-        writeEntries(out, order.sorted(table));
+        writeEntries(out, entryOrder.sorted(table));
     }
 
-    private Object readTable(Input in, EclipseTable type) {
-        Object table = type.create(readClassAndObject(in));
+    private Object readEclipseTable(Input in, EclipseTable type) {
+        Object hashingStrategy = readClassAndObject(in);
+        Object table = type.create(hashingStrategy);
         // Register the table before its entries are read, since an entry may refer back to it.
         reference(table);
         for (int remaining = in.readVarInt(/* optimizePositive= */ true); remaining > 0; remaining--) {
@@ -344,7 +374,7 @@ final class ExactKryo extends Kryo {
     @SuppressWarnings("nullness:argument") // Kryo writes null too
     private void writeSet(Output out, Set<Object> set) {
         out.writeVarInt(set.size(), /* optimizePositive= */ true);
-        order.sorted(set).forEach(entry -> writeClassAndObject(out, entry.key()));
+        entryOrder.sorted(set).forEach(entry -> writeClassAndObject(out, entry.key()));
     }
 
     private Set<Object> readSet(Input in) {
@@ -356,7 +386,7 @@ final class ExactKryo extends Kryo {
         return set;
     }
 
-    private static ReentrantLock readLock(Input in) {
+    private static ReentrantLock readReentrantLock(Input in) {
         ReentrantLock lock = new ReentrantLock();
         for (int holds = in.readInt(); holds > 0; holds--) {
             lock.lock();

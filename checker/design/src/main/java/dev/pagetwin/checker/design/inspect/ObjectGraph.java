@@ -48,15 +48,17 @@ import org.eclipse.collections.api.RichIterable;
 
 /**
  * Walks, counts and hashes the Java objects that are reachable from the fields of a design (the implementation under
- * test), by reflection. The leak check and the copying of a design's state build on this class.
+ * test), by reflection. The leak check uses this class to see whether a field keeps growing. The exhaustive search uses
+ * it to copy a design's state.
  *
  * <p>A walk sees a map or a collection only as its elements, so spare capacity and internal nodes do not count. It
- * cannot read the fields of JDK classes, so {@link #children} knows the common containers by name. A walk stops at
+ * cannot read the fields of JDK classes, so {@link #children} has a case for each common container. A walk stops at
  * objects that are not part of the design's state, such as the kernel's services.
  */
 final class ObjectGraph {
     private static final int HASH_MULTIPLIER = 1_000_003;
 
+    /** Caches the result of {@link #fields}. Each class's fields are sorted by name, so that their order is fixed. */
     private static final ClassValue<List<Field>> FIELDS = new ClassValue<>() {
         @Override
         protected List<Field> computeValue(Class<?> type) {
@@ -72,11 +74,16 @@ final class ObjectGraph {
     };
 
     /**
-     * A kind of position below a field, without any key or index. For a field {@code Map<Integer, Entry> saved}, the
-     * {@code tags} of all entries are at the one place with the field {@code saved} and the path {@code .value.tags}.
+     * Says where an object is found, by the route from a field of the design to the object. The route leaves out keys
+     * and indexes, so many objects share a place.
+     *
+     * <p>For example, take a field {@code Map<Integer, Entry> saved}, where {@code Entry} has a field {@code tags}. The
+     * {@code tags} of all entries are at the same place: its field is {@code saved}, and its path is
+     * {@code .value.tags}.
      *
      * @param field the design's field at which the path starts
-     * @param path the labels that {@link #children} gives on the way, each after a dot
+     * @param path the references followed from there, each after a dot. A reference is a field's name, or "key",
+     *     "value" or "element" for the contents of a container
      */
     record Place(Field field, String path) {
         /** Whether the path leads through a map, a collection or an array. */
@@ -103,10 +110,19 @@ final class ObjectGraph {
     /** Whether the class belongs to a third-party library that the design uses. */
     static boolean isLibrary(Class<?> type) {
         ClassLoader loader = type.getClassLoader();
+        // pagetwin loads a design's libraries with a class loader of this name.
         return loader != null && Thrown.LIBRARY_LOADER.equals(loader.getName());
     }
 
-    /** Whether a walk must stop at this object: it is the design itself, belongs to the kernel, or is a logger. */
+    /** Whether the class belongs to the user's design, and not to a library, pagetwin or the JDK. */
+    private static boolean isUserClass(Class<?> type) {
+        return Thrown.isForeign(type);
+    }
+
+    /**
+     * Whether a walk must stop at this object: it is the design itself, is one of the kernel's services (an {@code Env}
+     * interface or the machine's {@code Geometry}), or is a logger.
+     */
     static boolean isOutside(Object object, @Nullable Object design) {
         return object == design
                 || object instanceof ArchEnv
@@ -120,8 +136,11 @@ final class ObjectGraph {
     static boolean isOpaque(Object object) {
         boolean container = object instanceof Map || object instanceof Collection;
         if (!isJdk(object.getClass())) {
+            // A walk reads all fields of an ordinary class. But it sees a map or a collection only through its
+            // elements, so the container's own fields may hide objects.
             return container;
         }
+        // The fields of a JDK class cannot be read. Only the following classes are known to hide nothing.
         return !(container
                 || object.getClass().isArray()
                 || object instanceof Number
@@ -146,8 +165,9 @@ final class ObjectGraph {
     /**
      * Counts the objects at each place below a field of the design.
      *
-     * <p>A design may fill the unused cells of an array or list with a placeholder. So that the count still follows the
-     * cells in use, an element that occurs several times counts once, and an empty element does not count at all.
+     * <p>A design may fill the unused cells of an array or list with a placeholder. Only the cells in use should count.
+     * So an element that occurs several times counts once, and an element that {@linkplain #holdsNothing holds nothing}
+     * does not count at all.
      */
     static Map<Place, Integer> count(Object design, Field field) {
         Map<Place, Integer> counts = new HashMap<>();
@@ -193,6 +213,7 @@ final class ObjectGraph {
                 continue;
             }
             visitor.accept(node.path(), node.object());
+            // A number refers to no other object, so there is no need to enter it.
             if (!(node.object() instanceof Number) && seen.add(node.object())) {
                 children(node.object(), (label, child) -> {
                     if (child != null) {
@@ -208,8 +229,10 @@ final class ObjectGraph {
     }
 
     /**
-     * Creates the node of a child. In a linked list or a tree, paths would grow without limit. So a child that has the
-     * class of one of its ancestors takes that ancestor's path, and all nodes of the structure share one place.
+     * Creates the node of a child. Its path is normally the parent's path plus the label. In a linked list or a tree,
+     * paths would then grow without limit: {@code .head}, {@code .head.next}, {@code .head.next.next}. So if the child
+     * has the same class as an ancestor, the child takes that ancestor's path. All links of the list then have the path
+     * {@code .head}.
      */
     private static Node childNode(Node parent, String label, Object child) {
         for (Node ancestor = parent; ancestor != null; ancestor = ancestor.parent()) {
@@ -225,8 +248,8 @@ final class ObjectGraph {
     }
 
     /**
-     * Gives the visitor each object that this one refers to directly, with a label: "key", "value" or "element" for the
-     * contents of a container, and otherwise the name of the field.
+     * Gives the visitor each object to which {@code object} refers directly, with a label: "key", "value" or "element"
+     * for the contents of a container, and otherwise the name of the field.
      */
     static void children(Object object, BiConsumer<String, @Nullable Object> visitor) {
         if (object instanceof Map<?, ?> map) {
@@ -235,9 +258,11 @@ final class ObjectGraph {
                 visitor.accept("value", value);
             });
         } else if (object instanceof Collection || object instanceof RichIterable) {
+            // RichIterable and PrimitiveIterable are the collection types of the library Eclipse Collections.
             ((Iterable<?>) object).forEach(element -> visitor.accept("element", element));
         } else if (object instanceof PrimitiveIterable && EclipseTable.hasObjectKeys(object.getClass())) {
-            // Visit the entries and not the fields, since the table's arrays also hold markers for removed keys.
+            // This is a map from objects to primitives. Visit its entries and not its fields, since the table's arrays
+            // also hold markers for removed keys.
             for (TableEntry entry : TableEntry.of(object)) {
                 visitor.accept("key", entry.key());
                 visitor.accept("value", entry.value());
@@ -261,7 +286,9 @@ final class ObjectGraph {
         } else {
             fields(object.getClass()).forEach(field -> visitor.accept(field.getName(), read(field, object)));
         }
+        // A user's own map or collection may have fields besides its contents.
         addedFields(object).forEach(field -> visitor.accept(field.getName(), read(field, object)));
+        // A comparator is an object too, and may have state.
         if (object instanceof SortedMap<?, ?> map) {
             visitor.accept("comparator", map.comparator());
         } else if (object instanceof SortedSet<?> set) {
@@ -277,19 +304,20 @@ final class ObjectGraph {
      */
     static List<Field> addedFields(Object object) {
         boolean container = object instanceof Map || object instanceof Collection;
-        if (!container || !Thrown.isForeign(object.getClass())) {
+        if (!container || !isUserClass(object.getClass())) {
             return List.of();
         }
         return fields(object.getClass()).stream()
-                .filter(field -> Thrown.isForeign(field.getDeclaringClass()) && !field.isSynthetic())
+                .filter(field -> isUserClass(field.getDeclaringClass()) && !field.isSynthetic())
                 .toList();
     }
 
     /**
      * A hash of an object and all that it refers to, without following references back to the design. The hash does not
-     * depend on addresses.
+     * use identity hash codes, so it is the same in every run.
      */
     static long hash(@Nullable Object start, @Nullable Object design) {
+        // An array of one element, since the lambda cannot assign a local variable.
         long[] hash = {0};
         walkFrom(start, design, (path, object) -> {
             hash[0] = hash[0] * HASH_MULTIPLIER + path.hashCode() + shallowHash(object);
@@ -316,14 +344,15 @@ final class ObjectGraph {
                 || object instanceof Semaphore
                 || object instanceof AtomicIntegerArray
                 || object instanceof AtomicLongArray) {
-            return Arrays.hashCode(serialize(object, part -> {}));
+            // These classes have no hashCode that depends on their state, so hash their serialised bytes.
+            return Arrays.hashCode(serialize(object, /* visitor= */ ignored -> {}));
         }
-        boolean printsValue = object instanceof Number
+        boolean toStringShowsValue = object instanceof Number
                 || object instanceof ByteArrayOutputStream
                 || object instanceof CharSequence
                 || object instanceof Enum
                 || object instanceof AtomicBoolean;
-        return printsValue ? object.toString().hashCode() : 0;
+        return toStringShowsValue ? object.toString().hashCode() : 0;
     }
 
     /**

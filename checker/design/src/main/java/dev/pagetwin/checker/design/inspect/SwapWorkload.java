@@ -27,10 +27,12 @@ import java.util.stream.Collectors;
 /**
  * Drives one instance of a design (the implementation under test) through many swap-outs, and counts the Java objects
  * that the design holds meanwhile. {@link LeakTrial} and {@link FixedPools} use the counts to learn where the design
- * keeps saved tags.
+ * keeps the memory tags (arm64's MTE) of swapped-out pages.
  *
- * <p>The workload boots a kernel of its own and calls its steps directly. No specification runs beside it, so no tags
- * are checked. The unit of work is a {@linkplain #round round}:
+ * <p>The workload boots a kernel of its own and calls its steps directly. A step is one atomic part of a kernel path,
+ * such as {@code kernel.reclaim.unmap}. If a step is not possible, the kernel rejects it and changes nothing, so most
+ * results are ignored here. The workload does not check that the tags are right. The unit of work is a
+ * {@linkplain #round round}:
  *
  * <ol>
  *   <li>Each page is mapped, given tags, and swapped out. All pages pass through the same frame.
@@ -41,14 +43,19 @@ final class SwapWorkload {
     /** The number of pages of a full round, which are all in swap at the same time. */
     static final int PAGES = 256;
 
+    /** The process that owns all pages. */
     private static final int MM = 0;
+    /** The process that a fork creates. */
     private static final int CHILD = 1;
+    /** The page frame that every page uses in turn. */
     private static final int FRAME = 0;
+    /** The page frame to which a page migrates. */
     private static final int SPARE_FRAME = 1;
     private static final int SWAP_DEVICE = 0;
+    /** A tag has four bits. */
     private static final int TAG_VALUES = 16;
 
-    /** The tag granules of a page in a small model. */
+    /** The granules of a page in the small machines that searches use. A granule is the memory that one tag covers. */
     static final int SMALL_PAGE_GRANULES = 4;
 
     /** The tag granules of a real 4 KiB page. */
@@ -73,6 +80,7 @@ final class SwapWorkload {
     enum ReleasePath {
         /** Nothing: the swap entry is zapped. */
         ZAP,
+        /** A page fault reads the page back through the swap cache. */
         FAULT,
         FAULT_BYPASSING_SWAP_CACHE,
         /** The page is read into the swap cache, and never mapped. */
@@ -86,6 +94,7 @@ final class SwapWorkload {
         /** A child inherits the swap entry, and exits. */
         FORK;
 
+        /** Whether the page is mapped again before its munmap. */
         boolean swapsIn() {
             return this == FAULT || this == FAULT_BYPASSING_SWAP_CACHE || this == SWAPOFF || this == MIGRATION;
         }
@@ -96,8 +105,8 @@ final class SwapWorkload {
      *
      * @param shmem whether the pages belong to a shmem file instead of private anonymous memory
      * @param granules the tag granules of a page
-     * @param busyLock n to make the nth trylock of the design fail during the release of every second page, counting
-     *     from 1; or {@link #NO_BUSY_LOCK}
+     * @param busyLock which of the design's trylock calls fails, as if another CPU held the lock: 1 for the first call,
+     *     2 for the second, or {@link #NO_BUSY_LOCK}. The call fails only while a page at an even address is released
      * @param stride the distance between the slots of two consecutive pages, and between their addresses
      */
     record Variant(boolean shmem, ReleasePath path, TagKind tags, int granules, int busyLock, int stride) {
@@ -107,8 +116,9 @@ final class SwapWorkload {
         }
 
         /**
-         * The variants that every design runs. The two common paths, zap and fault, are combined with every kind of
-         * page, and with busy locks if the design uses trylocks. The other paths run with one kind of page.
+         * The variants that every design runs. The two common paths, zap and fault, run with every tag pattern and both
+         * page sizes, in private and in shmem memory. They also run with failing trylocks if the design uses trylocks.
+         * The other paths run only with {@link #incompressible} pages.
          */
         static List<Variant> all(boolean triesLocks) {
             Set<Variant> variants = new LinkedHashSet<>();
@@ -123,7 +133,7 @@ final class SwapWorkload {
             for (ReleasePath path : ReleasePath.values()) {
                 variants.add(incompressible(path, NO_BUSY_LOCK, /* stride= */ 1));
             }
-            // With gaps between the pages, a design cannot merge them into one extent.
+            // With gaps between the pages, a design cannot store the tags of several slots in one object.
             variants.add(incompressible(ReleasePath.ZAP, NO_BUSY_LOCK, /* stride= */ 2));
             if (triesLocks) {
                 for (int busyLock = 1; busyLock <= BusyLock.MOST_TRYLOCKS; busyLock++) {
@@ -144,7 +154,10 @@ final class SwapWorkload {
         }
     }
 
-    /** The number of objects that the design holds at each {@linkplain ObjectGraph.Place place}, at one moment. */
+    /**
+     * The number of objects that the design holds at each place, at one moment. A place is a field of the design with a
+     * path below it, such as the values of the map in the field {@code saved}.
+     */
     record Census(Map<ObjectGraph.Place, Integer> objects) {
         /** The places that have more objects than before. */
         Set<ObjectGraph.Place> grownSince(Census earlier) {
@@ -161,7 +174,7 @@ final class SwapWorkload {
     /**
      * The result of one round.
      *
-     * @param saved the number of pages that reached swap. A design whose store is full refuses the others
+     * @param saved the number of pages that reached swap. A design whose store is full refuses the other pages
      * @param swapped the census with all those pages in swap
      * @param resident the census with swap empty and the last page still mapped. If the release path does not swap
      *     pages in, this equals {@code released}
@@ -173,6 +186,7 @@ final class SwapWorkload {
     private final Variant variant;
     private SplittableRandom random;
     private final Kernel kernel;
+    /** Tracks the design's Java locks, so that a trylock can be made to fail. */
     private final JavaLocks locks;
 
     /**
@@ -184,8 +198,10 @@ final class SwapWorkload {
     SwapWorkload(ArchHooks design, Variant variant, int pages, long seed) {
         this.design = design;
         this.variant = variant;
-        this.locks = new DesignLocks(design, List.of()).locks();
+        this.locks = new DesignLocks(design, /* classes= */ List.of()).locks();
         this.random = new SplittableRandom(seed);
+        // The size of the machine. mms counts processes, vas their virtual pages, and offsets the pages of the shmem
+        // file. Order 0 means no large folios, and cont 1 means no contiguous-PTE blocks.
         Geometry geometry = new Geometry(
                 /* mms= */ 2,
                 /* vas= */ 3 * pages * variant.stride() + 1, // the last address is the target of mremap
@@ -197,15 +213,17 @@ final class SwapWorkload {
                 /* devices= */ 1,
                 /* cont= */ 1,
                 /* regions= */ List.of());
+        // Each begin() gives the design's code a new budget of work. Code that exceeds the budget counts as hung.
         HangDetector.begin(geometry);
+        // Without a slot cache, a slot is freed at once. A synchronous device lets faults bypass the swap cache.
         this.kernel = new Kernel(
                 geometry,
                 new Tuning(/* slotCache= */ false, /* syncDevice= */ true),
                 design,
-                Wiring.paths(design, service -> {}));
+                Wiring.paths(design, /* services= */ ignored -> {}));
     }
 
-    /** Starts the sequence of tags again. */
+    /** Restarts the random tags, so that the same seed gives the next pages the same tags again. */
     void reseed(long seed) {
         random = new SplittableRandom(seed);
     }
@@ -229,7 +247,9 @@ final class SwapWorkload {
         return contents;
     }
 
-    /** Whether the design has ever asked the kernel for a tag buffer. */
+    /**
+     * Whether the design has ever asked the kernel for a tag buffer, which is memory for the saved tags of one page.
+     */
     boolean hasAllocated() {
         return kernel.tagAccess().hasAllocated();
     }
@@ -238,6 +258,7 @@ final class SwapWorkload {
     Round round(int firstVa, int firstSlot, int pages) {
         int saved = swapOutAll(firstVa, firstSlot, pages);
         Census swapped = census();
+        // The callback below adds at most one census. A list is used because a lambda cannot assign a local.
         List<Census> resident = new ArrayList<>();
         releaseAll(firstVa, firstSlot, pages, () -> {
             if (variant.path().swapsIn()) {
@@ -260,7 +281,8 @@ final class SwapWorkload {
         for (int i = 0; i < pages; i++) {
             int va = (firstVa + i) * variant.stride();
             int slot = (firstSlot + i) * variant.stride();
-            // The result is the number of pages saved, since inStep can return only a long.
+            // locks.inStep runs code while it tracks the design's locks. It needs a long result, so 1 stands for a page
+            // that has reached swap.
             LongSupplier swapOut = () -> swapOut(va, slot) ? 1 : 0;
             // No trylock is made to fail here, even in a variant with busy locks. The design might then refuse to save
             // the page, and a page that never reaches swap tests nothing.
@@ -271,6 +293,7 @@ final class SwapWorkload {
 
     /** The second half of a round: takes each page along the release path, and unmaps it. */
     private void releaseAll(int firstVa, int firstSlot, int pages, Runnable beforeLastMunmap) {
+        // Fork and swapoff concern all pages at once, so they start before the loop.
         if (variant.path() == ReleasePath.FORK) {
             forkAndExit();
         } else if (variant.path() == ReleasePath.SWAPOFF) {
@@ -287,9 +310,11 @@ final class SwapWorkload {
             withBusyLock(originalVa, () -> unmap(va));
         }
         if (variant.path() == ReleasePath.SWAPOFF) {
+            // Complete the swapoff, and enable the device again for the next round.
             kernel.swapoff.finish(SWAP_DEVICE);
             kernel.swapon.swapon(SWAP_DEVICE);
         }
+        // All pages are unmapped now, so no page may be left in swap or in migration.
         if (kernel.tagAccess().anyNonPresent()) {
             throw new IllegalStateException("a slot is still in use");
         }
@@ -302,10 +327,12 @@ final class SwapWorkload {
     private boolean swapOut(int va, int slot) {
         HangDetector.begin(kernel.geometry());
         if (variant.shmem()) {
+            // Map the file at the offset that equals the address, add a page to the file, and fault that page in.
             kernel.shmem.mmap(MM, va, /* len= */ 1, /* offset= */ va, Prot.RW, /* mte= */ true);
-            kernel.shmem.add(va, FRAME);
+            kernel.shmem.add(/* offset= */ va, FRAME);
             kernel.shmem.fault(MM, va, /* write= */ true);
             storeTags(va);
+            // Move the page from the file to the swap cache. FailNth.NEVER means that no allocation is made to fail.
             kernel.pageout.isolate(FRAME);
             kernel.pageout.unmap(MM, va);
             kernel.pageout.writepage(FRAME, slot, FailNth.NEVER);
@@ -313,6 +340,7 @@ final class SwapWorkload {
             kernel.mmap.mmap(MM, va, /* len= */ 1, Prot.RW, /* mte= */ true);
             kernel.fault.fault(MM, va, /* write= */ true, FRAME);
             storeTags(va);
+            // Give the page a slot, and replace its PTE with a swap entry. dupFails would make swap_duplicate() fail.
             kernel.reclaim.addToSwap(FRAME, slot);
             kernel.reclaim.unmap(MM, va, /* dupFails= */ false, FailNth.NEVER);
         }
@@ -325,7 +353,9 @@ final class SwapWorkload {
             kernel.reclaim.isolate(FRAME);
             kernel.reclaim.unmap(MM, va, /* dupFails= */ false, FailNth.NEVER);
         }
-        if (kernel.reclaim.drop(FRAME, /* busy= */ false) == ResultCode.OK) {
+        // Dropping the page frees its frame. The kernel refuses that if the page was not written to swap.
+        boolean reachedSwap = kernel.reclaim.drop(FRAME, /* busy= */ false) == ResultCode.OK;
+        if (reachedSwap) {
             return true;
         }
         kernel.reclaim.putback(FRAME);
@@ -333,6 +363,10 @@ final class SwapWorkload {
         return false;
     }
 
+    /**
+     * Gives a mapped page the variant's pattern of tags. First the whole page gets one random tag. Then half of the
+     * page, or every granule, is overwritten if the pattern asks for it.
+     */
     private void storeTags(int va) {
         if (variant.tags() != TagKind.ZERO) {
             kernel.tagRange.tagRange(MM, va, TagSpan.ALL, random.nextInt(TAG_VALUES));
@@ -377,6 +411,7 @@ final class SwapWorkload {
         return va;
     }
 
+    /** Takes all steps that move the page from {@link #FRAME} to {@link #SPARE_FRAME}. */
     private void migrate(int va) {
         kernel.migrate.isolate(FRAME);
         kernel.migrate.unmap(MM, va);
@@ -387,6 +422,7 @@ final class SwapWorkload {
         kernel.migrate.finish(SPARE_FRAME);
     }
 
+    /** Forks a child, which copies all swap entries, and lets the child exit, which zaps its copies. */
     private void forkAndExit() {
         kernel.fork.fork(MM, CHILD);
         repeatUntilDone(() -> kernel.fork.copyPte(MM, /* dupFails= */ false));
@@ -402,18 +438,19 @@ final class SwapWorkload {
     }
 
     /**
-     * Runs a part of a page's release, and returns its result. If the variant has a busy lock, that trylock fails for
-     * the pages at even addresses.
+     * Runs an action of a page's release, and returns the action's result. If the variant has a busy lock, the chosen
+     * trylock call fails for the pages at even addresses. The other pages are released undisturbed.
      */
-    private long withBusyLock(int va, LongSupplier part) {
+    private long withBusyLock(int va, LongSupplier action) {
         if (!variant.hasBusyLock()) {
-            return part.getAsLong();
+            return action.getAsLong();
         }
         LockRace race = new LockRace(variant.busyLock());
-        LongSupplier withFailingTrylock = () -> BusyLock.during(race, StepListener.NONE, part);
-        return locks.inStep(va % 2 == 0 ? withFailingTrylock : part);
+        LongSupplier withFailingTrylock = () -> BusyLock.during(race, StepListener.NONE, action);
+        return locks.inStep(va % 2 == 0 ? withFailingTrylock : action);
     }
 
+    /** Takes the steps of a page fault that reads the page from swap into {@link #FRAME} and maps it. */
     private void swapIn(int va) {
         if (variant.shmem()) {
             kernel.shmem.lookup(MM, va);
@@ -423,14 +460,20 @@ final class SwapWorkload {
             kernel.swapIn.lookup(MM, va);
             kernel.swapIn.read(MM, FRAME, /* bypass= */ variant.path() == ReleasePath.FAULT_BYPASSING_SWAP_CACHE);
             kernel.swapIn.map(MM);
+            // Remove the page from the swap cache, which frees its slot.
             kernel.freeSwap.freeSwap(FRAME);
         }
     }
 
+    /**
+     * Unmaps a page, and frees its frame and its slot. The result code is returned only because {@link #withBusyLock}
+     * needs a result.
+     */
     private long unmap(int va) {
         kernel.munmap.munmap(MM, va, /* len= */ 1);
         kernel.zap.zap(MM);
         if (variant.shmem()) {
+            // A shmem page outlives its mapping, so also punch it out of the file.
             kernel.punch.punch(va);
         }
         return kernel.freeSwap.freeSwap(FRAME);
