@@ -19,23 +19,35 @@ import java.util.Arrays;
 import java.util.Set;
 
 /**
- * Runs whole system calls, without letting other threads run in between. Each public operation is equivalent to the
- * sequence of {@link KernelPaths} steps that its javadoc lists. A rejected or failed step ends the call, and the call
- * returns that step's result.
+ * Runs whole system calls on the simulated kernel, without letting other threads run in between.
  *
- * <p>Each operation loops over its range. It first offers the next PTEs to a fast path (see {@link PteRuns}), which
- * returns how many it has handled. If that is 0, it takes a single step. {@code BulkTest} checks that both ways reach
- * the same state. Nothing is allocated here except saved tags.
+ * <p>The kernel normally advances in <em>steps</em>, such as {@code fork.copy-pte}, which copies one PTE. {@link
+ * KernelPaths} has a method for each step. Each public operation here is equivalent to the sequence of steps that its
+ * javadoc lists. A step returns a {@link ResultCode}. A step is <em>rejected</em> if its precondition does not hold,
+ * and <em>fails</em> if it returns an errno. Either ends the operation, which returns that result.
  *
- * <p>Results are {@link ResultCode}s. Steps are named as the specification names them, such as {@code fork.copy-pte}. A
- * <em>run</em> is a sequence of consecutive PTEs that a fast path can handle alike. To <em>zap</em> a PTE is to clear
- * it and release its page or swap slot.
+ * <p>Single steps are slow, so each operation loops over its range like this:
+ *
+ * <ol>
+ *   <li>Offer the next PTEs to a <em>fast path</em>. The fast path handles a <em>run</em>, as many consecutive PTEs as
+ *       it can treat alike, and returns their number. This is called <em>batching</em>.
+ *   <li>If that number is 0, handle one PTE with single steps.
+ * </ol>
+ *
+ * <p>{@code BulkTest} checks that both ways reach the same state.
+ *
+ * <p>Throughout, {@code mm} is the number of an address space, {@code va} a virtual page number, and {@code len} a
+ * number of pages. To <em>zap</em> a PTE is to clear it and release its page or swap slot.
  */
 public final class Bulk {
     /** The single steps, for whatever the fast paths do not handle. */
     private final KernelPaths steps;
 
-    /** The kernel's state. */
+    /**
+     * The kernel's state. {@code k.mms} has the VMAs and page tables, {@code k.cache} is the page cache of the shmem
+     * file, and {@code k.geometry} has the sizes of the machine. {@code k.calls} records the system call that is in
+     * progress in each address space: its kind, its next address ({@code va}) and its last address ({@code last}).
+     */
     private final Core k;
 
     // The fast paths.
@@ -45,19 +57,27 @@ public final class Bulk {
     private final SwapOutRuns swapOutRuns;
     private final SwapInRuns swapInRuns;
 
-    /** Whether no code path is replaced and tag storage is not dynamic. The fast paths imitate only that kernel. */
-    private final boolean hasReferencePaths;
+    /**
+     * Whether the fast paths are valid for this kernel. They imitate the standard steps, so they are not valid if a
+     * step was replaced, or if the kernel must reserve storage for memory tags (dynamic tag storage).
+     */
+    private final boolean kernelAllowsBatching;
 
     /** Scratch space for the tags of one page. */
     private final byte[] packedTags;
 
-    /** The next frame or slot to try. A call allocates either frames or slots, in ascending order. */
+    /**
+     * Where the search for a free resource resumes: a swap slot during {@link #swapOut}, and a page frame during {@link
+     * #swapIn} and {@link #swapoff}. Each of these operations sets it first.
+     */
     private int cursor;
 
+    /** @param referencePaths whether all steps are the standard ones, with none replaced by a variant */
     public Bulk(KernelPaths steps, Core k, boolean referencePaths) {
         this.steps = steps;
         this.k = k;
-        hasReferencePaths = referencePaths && !k.storage.isDynamic();
+        kernelAllowsBatching = referencePaths && !k.storage.isDynamic();
+        // What the architecture's hooks promise, such as to do nothing on a zap. A fast path may skip such a hook.
         Set<Guarantee> guarantees = Guarantee.of(k.arch);
         zapRuns = new ZapRuns(k, guarantees);
         mapRuns = new MapRuns(k, guarantees);
@@ -67,12 +87,12 @@ public final class Bulk {
         packedTags = new byte[k.geometry.tagBytes()];
     }
 
-    /** The number of PTEs processed so far by the fast loops, which skip the arch hooks. */
+    /** The number of PTEs processed so far by the fast paths' loops that skip the architecture's hooks. */
     public long batchedPtes() {
         return Arrays.stream(FastLoop.values()).mapToLong(this::batchedPtes).sum();
     }
 
-    /** The number of PTEs processed so far by one fast loop. */
+    /** The number of PTEs processed so far by one of those loops. */
     public long batchedPtes(FastLoop loop) {
         return mapRuns.batchedPtes(loop)
                 + changeRuns.batchedPtes(loop)
@@ -81,9 +101,11 @@ public final class Bulk {
                 + swapInRuns.batchedPtes(loop);
     }
 
-    /** Whether the fast paths may be used. They report nothing to a hardware listener. */
+    /**
+     * Whether the fast paths may be used now. A listener must see every hardware event, and the fast paths report none.
+     */
     private boolean canBatch() {
-        return hasReferencePaths && !k.frames.hasListener();
+        return kernelAllowsBatching && !k.frames.hasListener();
     }
 
     // ---- system calls
@@ -122,8 +144,10 @@ public final class Bulk {
         if (k.calls.is(mm, CallKind.ZAPPING)) {
             if (canBatch()) {
                 zapRange(mm, k.calls.va(mm), k.calls.last(mm), k.calls.reason(mm));
+                // The range is empty now, so this ends the call.
                 k.zap.finishIfDone(mm);
             }
+            // Without batching, take one step after another.
             while (k.calls.is(mm, CallKind.ZAPPING)) {
                 steps.zap.zap(mm);
             }
@@ -133,15 +157,30 @@ public final class Bulk {
 
     /** Zaps all PTEs from {@code first} to {@code last}, a run at a time where possible. The range may be empty. */
     private void zapRange(int mm, int first, int last, ZapReason reason) {
-        @VpnNo int va = first > last ? Ids.NO_VPN : k.mms.firstPopulated(mm, first, last);
+        @VpnNo int va = nextPopulated(mm, first, last);
         while (va != Ids.NO_VPN) {
             int handled = zapRuns.zap(mm, va, last - va + 1);
             if (handled == 0) {
                 k.zap.zapPteOrPmd(mm, va, reason);
                 handled = 1;
             }
-            va = va + handled > last ? Ids.NO_VPN : k.mms.firstPopulated(mm, va + handled, last);
+            va = nextPopulated(mm, va + handled, last);
         }
+    }
+
+    /** The address of the first non-empty PTE in a range that may be empty, or {@link Ids#NO_VPN}. */
+    private @VpnNo int nextPopulated(int mm, int first, int last) {
+        return first > last ? Ids.NO_VPN : k.mms.firstPopulated(mm, first, last);
+    }
+
+    /** Like {@link #nextPopulated}, for the first PTE that refers to a page: a present PTE or a migration entry. */
+    private @VpnNo int nextWithPage(int mm, int first, int last) {
+        return first > last ? Ids.NO_VPN : k.mms.firstWithPage(mm, first, last);
+    }
+
+    /** Like {@link #nextPopulated}, for the first swap entry. */
+    private @VpnNo int nextSwapEntry(int mm, int first, int last) {
+        return first > last ? Ids.NO_VPN : k.mms.firstSwapped(mm, first, last);
     }
 
     /**
@@ -158,13 +197,17 @@ public final class Bulk {
             if (handled == 0) {
                 result = mprotectPte(mm);
             } else {
+                // Move the call on to the address after the run, or end it if no PTE is left.
                 steps.mprotect.proceed(mm, at + handled, last);
             }
         }
         return result;
     }
 
-    /** Changes the next PTE by single steps, and clears its page's tags first if that is required. */
+    /**
+     * Changes the next PTE by single steps. The change is rejected if it would expose tags that were never initialised.
+     * This method then clears the page's tags and tries again.
+     */
     private long mprotectPte(int mm) {
         long result = steps.mprotect.changePte(mm);
         if (ResultCode.isRejected(result) && ResultCode.rejection(result) == Rejection.TAGS_NOT_CLEARED) {
@@ -176,7 +219,8 @@ public final class Bulk {
 
     /**
      * {@code mremap}, then {@code mremap.clear} until the destination and truncated tail are empty, then
-     * {@code mremap.move-pte} until all PTEs have moved. Shrinking in place uses {@code zap} instead.
+     * {@code mremap.move-pte} until all PTEs have moved. The <em>truncated tail</em> is the part of the old range that
+     * lies beyond the new length. Shrinking in place uses {@code zap} instead.
      *
      * @param len the old length, in pages
      * @param size the new length, in pages
@@ -188,7 +232,7 @@ public final class Bulk {
             return result;
         }
         if (!k.calls.is(mm, CallKind.MOVING)) {
-            // The VMA was resized in place.
+            // The VMA was resized in place. If it has shrunk, its tail remains to be zapped.
             return finishZapping(mm);
         }
         boolean batching = canBatch();
@@ -200,10 +244,12 @@ public final class Bulk {
         while (result == ResultCode.OK && isClearingForMove(mm)) {
             result = steps.mremap.clear(mm);
         }
+        // Only the pages that fit in both the old and the new length are moved.
         @VpnNo int last = Ids.vpn(va + Math.min(len, size) - 1);
         while (result == ResultCode.OK && k.calls.is(mm, CallKind.MOVING)) {
             @VpnNo int at = k.calls.next(mm);
-            int handled = batching ? changeRuns.move(mm, at, Ids.vpn(to + at - va), last - at + 1) : 0;
+            @VpnNo int destination = Ids.vpn(to + at - va);
+            int handled = batching ? changeRuns.move(mm, at, destination, last - at + 1) : 0;
             if (handled == 0) {
                 result = steps.mremap.movePte(mm, /* tableFails= */ false);
             } else {
@@ -220,6 +266,7 @@ public final class Bulk {
 
     /** Zaps mremap's destination and truncated tail, in address order. */
     private void zapDestinationAndTail(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
+        // The single steps zap the lower range first. The tail is an empty range unless the mapping shrinks.
         if (to < va) {
             zapRange(mm, to, to + size - 1, ZapReason.MUNMAP);
         }
@@ -251,14 +298,19 @@ public final class Bulk {
             }
             i++;
             if (batching) {
-                // The steps have checked the VMA, so the fast path can do the following pages with the same flags.
+                // The steps have just shown that this VMA allows the write. So the fast path can populate the following
+                // pages that have the same VMA flags.
                 i += populateFollowing(mm, at, page, len - i, value);
             }
         }
         return ResultCode.OK;
     }
 
-    /** Populates the pages after {@code va} while their VMA flags match. Returns their number. */
+    /**
+     * Populates up to {@code max} pages after {@code va}, with the frames after {@code page}. Stops at the first page
+     * whose VMA flags differ from the flags at {@code va}, or that the fast path declines. Returns how many pages it
+     * has populated.
+     */
     private int populateFollowing(int mm, @VpnNo int va, @PfnNo int page, int max, int value) {
         int done = 0;
         while (done < max) {
@@ -275,7 +327,12 @@ public final class Bulk {
         return done;
     }
 
-    /** {@code stg} (store a memory tag) on each granule of each page of the range. */
+    /**
+     * {@code stg} (store a memory tag) on each granule of each page of the range. A granule is the part of a page that
+     * one tag covers.
+     *
+     * @param pattern gives the tag for each page of the range and each granule
+     */
     public long setTags(int mm, @VpnNo int va, int len, TagPattern pattern) {
         if (va + len > k.geometry.vas()) {
             return ResultCode.rejected(Rejection.OUT_OF_RANGE);
@@ -297,6 +354,7 @@ public final class Bulk {
             if (batching) {
                 // The first store has checked the access and dirtied the PTE. Write all tags of the page at once.
                 for (int granule = 0; granule < granules; granule++) {
+                    // Two 4-bit tags go into each byte.
                     NibbleTags.set(packedTags, /* base= */ 0, granule, pattern.tag(i, granule));
                 }
                 k.frames.setTags(PteCodec.pfn(k.mms.pte(mm, at)), packedTags);
@@ -320,7 +378,7 @@ public final class Bulk {
      * </ol>
      *
      * <p>If a step is rejected or fails, or the page has other mappings, the page is skipped with
-     * {@code reclaim.putback}.
+     * {@code reclaim.putback}, and the operation goes on.
      */
     public long swapOut(int mm, @VpnNo int va, int len, @SlotNo int firstSlot) {
         if (va + len > k.geometry.vas()) {
@@ -330,7 +388,7 @@ public final class Bulk {
         int last = va + len - 1;
         @VpnNo int at = k.mms.firstWithPage(mm, va, last);
         while (at != Ids.NO_VPN) {
-            int handled = swapOutRun(mm, at, last - at + 1);
+            int handled = trySwapOutRun(mm, at, last - at + 1);
             if (handled == 0) {
                 long pte = k.mms.pte(mm, at);
                 if (PteCodec.isPresent(pte) && !k.frames.large(PteCodec.pfn(pte))) {
@@ -338,17 +396,17 @@ public final class Bulk {
                 }
                 handled = 1;
             }
-            at = at + handled > last ? Ids.NO_VPN : k.mms.firstWithPage(mm, at + handled, last);
+            at = nextWithPage(mm, at + handled, last);
         }
         return ResultCode.OK;
     }
 
     /** Offers the PTEs from {@code va} to the fast path. Returns how many it has swapped out. */
-    private int swapOutRun(int mm, @VpnNo int va, int max) {
+    private int trySwapOutRun(int mm, @VpnNo int va, int max) {
         if (!canBatch()) {
             return 0;
         }
-        @SlotNo int slot = nextSlot();
+        @SlotNo int slot = nextFreeSlot();
         if (slot == Ids.NO_SLOT) {
             return 0;
         }
@@ -357,17 +415,22 @@ public final class Bulk {
         return handled;
     }
 
-    /** Swaps out one page: by its fast path if possible, otherwise by the steps that {@link #swapOut} lists. */
+    /**
+     * Swaps out one page that is not part of a run. Tries a second fast path, for single pages, and otherwise takes the
+     * steps that {@link #swapOut} lists.
+     */
     private void swapOutPage(int mm, @VpnNo int va, @PfnNo int pfn) {
-        @SlotNo int slot = nextSlot();
+        @SlotNo int slot = nextFreeSlot();
+        // permitsReclaim() means that no system call in progress holds a page table lock.
         boolean canTryFastPath = slot != Ids.NO_SLOT && canBatch() && swapOutRuns.permitsReclaim(mm);
         if (canTryFastPath && swapOutRuns.swapOut(mm, va, slot)) {
             return;
         }
-        long isolated = k.frames.inSwapCache(pfn) ? steps.reclaim.isolate(pfn) : steps.reclaim.addToSwap(pfn, slot);
-        if (isolated != ResultCode.OK) {
+        long isolateResult = k.frames.inSwapCache(pfn) ? steps.reclaim.isolate(pfn) : steps.reclaim.addToSwap(pfn, slot);
+        if (isolateResult != ResultCode.OK) {
             return;
         }
+        // FailNth.NEVER means that no allocation within the step is made to fail.
         boolean canDrop = steps.reclaim.unmap(mm, va, /* dupFails= */ false, FailNth.NEVER) == ResultCode.OK
                 && k.frames.mapcount(pfn) == 0;
         if (canDrop && k.frames.dirty(pfn)) {
@@ -382,7 +445,8 @@ public final class Bulk {
 
     /** Writes an isolated page to swap, and waits for the write. Returns whether the page can now be dropped. */
     private boolean tryWriteBack(@PfnNo int pfn) {
-        if (steps.reclaim.writeback(pfn, FailNth.NEVER) != ResultCode.OK || k.frames.isFree(pfn)) {
+        long result = steps.reclaim.writeback(pfn, FailNth.NEVER);
+        if (result != ResultCode.OK || k.frames.isFree(pfn)) {
             return false;
         }
         boolean isStillBeingWritten = k.frames.writeback(pfn);
@@ -395,7 +459,7 @@ public final class Bulk {
     }
 
     /** Advances the cursor to a free slot and returns it, or {@link Ids#NO_SLOT} if none is left. */
-    private @SlotNo int nextSlot() {
+    private @SlotNo int nextFreeSlot() {
         while (cursor < k.geometry.slots() && !k.swap.isFree(Ids.slot(cursor))) {
             cursor++;
         }
@@ -403,7 +467,7 @@ public final class Bulk {
     }
 
     /** Advances the cursor to a free frame and returns it, or {@link Ids#NO_PFN} if none is left. */
-    private @PfnNo int nextFrame() {
+    private @PfnNo int nextFreeFrame() {
         while (cursor < k.geometry.frames() && !k.frames.isFree(Ids.pfn(cursor))) {
             cursor++;
         }
@@ -428,7 +492,7 @@ public final class Bulk {
         int last = va + len - 1;
         @VpnNo int at = k.mms.firstSwapped(mm, va, last);
         while (at != Ids.NO_VPN) {
-            int handled = swapInRun(mm, at, last - at + 1, /* fault= */ true);
+            int handled = trySwapInRun(mm, at, last - at + 1, /* fault= */ true);
             if (handled == 0) {
                 long result = swapInPage(mm, at);
                 if (result != ResultCode.OK) {
@@ -436,22 +500,25 @@ public final class Bulk {
                 }
                 handled = 1;
             }
-            at = at + handled > last ? Ids.NO_VPN : k.mms.firstSwapped(mm, at + handled, last);
+            at = nextSwapEntry(mm, at + handled, last);
         }
         return ResultCode.OK;
     }
 
-    /** Swaps in one page: by its fast path if possible, otherwise by the steps that {@link #swapIn} lists. */
+    /**
+     * Swaps in one page that is not part of a run. Tries a second fast path, for single pages, and otherwise takes the
+     * steps that {@link #swapIn} lists.
+     */
     private long swapInPage(int mm, @VpnNo int va) {
         @SlotNo int slot = k.swap.slot(k.mms.pte(mm, va));
-        if (canBatch() && swapInRuns.faultCanRead(mm, va, slot) && nextFrame() != Ids.NO_PFN) {
-            swapInRuns.swapIn(mm, va, slot, nextFrame(), /* fault= */ true);
+        if (canBatch() && swapInRuns.faultCanRead(mm, va, slot) && nextFreeFrame() != Ids.NO_PFN) {
+            swapInRuns.swapIn(mm, va, slot, nextFreeFrame(), /* fault= */ true);
             return ResultCode.OK;
         }
         long result = steps.swapIn.lookup(mm, va);
         if (result == ResultCode.OK && k.calls.page(mm) == Ids.NO_PFN) {
             // The lookup found no page in the swap cache.
-            result = steps.swapIn.read(mm, nextFrame(), /* bypass= */ false);
+            result = steps.swapIn.read(mm, nextFreeFrame(), /* bypass= */ false);
         }
         if (result == ResultCode.OK) {
             result = steps.swapIn.map(mm);
@@ -467,16 +534,17 @@ public final class Bulk {
      *
      * @param fault true for a page fault, false for swapoff
      */
-    private int swapInRun(int mm, @VpnNo int va, int max, boolean fault) {
+    private int trySwapInRun(int mm, @VpnNo int va, int max, boolean fault) {
         if (!canBatch()) {
             return 0;
         }
-        @PfnNo int frame = nextFrame();
+        @PfnNo int frame = nextFreeFrame();
         if (frame == Ids.NO_PFN) {
             return 0;
         }
         int handled = swapInRuns.swapInRun(mm, va, max, frame, fault);
         if (handled != 0) {
+            // The run has left no free frame below lastFrame(), so the next search can start there.
             cursor = swapInRuns.lastFrame();
         }
         return handled;
@@ -512,11 +580,12 @@ public final class Bulk {
         for (int mm = 0; mm < k.geometry.mms(); mm++) {
             unuseMm(mm, device);
         }
-        for (int off = 0; off < k.geometry.offsets(); off++) {
-            @SlotNo int slot = k.cache.slot(off);
+        // The shmem file can hold swap entries too, one at each page offset.
+        for (int offset = 0; offset < k.geometry.offsets(); offset++) {
+            @SlotNo int slot = k.cache.slot(offset);
             if (slot != Ids.NO_SLOT && k.geometry.swapDeviceOf(slot) == device) {
                 readIntoSwapCache(slot);
-                steps.shmem.unuse(off);
+                steps.shmem.unuse(offset);
             }
         }
         int first = k.geometry.firstSlot(device);
@@ -535,19 +604,20 @@ public final class Bulk {
             @SlotNo int slot = k.swap.slot(k.mms.pte(mm, at));
             boolean isOnDevice = k.geometry.swapDeviceOf(slot) == device;
             // An entry of another device is skipped.
-            int handled = isOnDevice ? swapInRun(mm, at, last - at + 1, /* fault= */ false) : 1;
+            int handled = isOnDevice ? trySwapInRun(mm, at, last - at + 1, /* fault= */ false) : 1;
             if (handled == 0) {
                 unusePte(mm, at, slot);
                 handled = 1;
             }
-            at = at + handled > last ? Ids.NO_VPN : k.mms.firstSwapped(mm, at + handled, last);
+            at = nextSwapEntry(mm, at + handled, last);
         }
     }
 
     /** Swaps in one entry for swapoff: by its fast path if possible, otherwise by single steps. */
     private void unusePte(int mm, @VpnNo int va, @SlotNo int slot) {
-        @PfnNo int frame = nextFrame();
-        // A guard returns the reason for a rejection, or null if there is none.
+        @PfnNo int frame = nextFreeFrame();
+        // The fast path needs mmap_lock for reading, and a slot that is in use but not in the swap cache.
+        // canReadSlot() returns the reason why the slot cannot be read, so null means that it can.
         boolean canRead = !k.calls.writeLocked(mm) && k.guards.canReadSlot(slot) == null;
         boolean canUseFastPath = canRead && frame != Ids.NO_PFN && canBatch();
         if (canUseFastPath) {
@@ -561,7 +631,7 @@ public final class Bulk {
 
     /** Reads the slot into the next free frame, unless it is in the swap cache already or no frame is left. */
     private void readIntoSwapCache(@SlotNo int slot) {
-        @PfnNo int frame = k.swap.cachedAt(slot) == Ids.NO_PFN ? nextFrame() : Ids.NO_PFN;
+        @PfnNo int frame = k.swap.cachedAt(slot) == Ids.NO_PFN ? nextFreeFrame() : Ids.NO_PFN;
         if (frame != Ids.NO_PFN) {
             steps.readahead.readahead(slot, frame);
         }

@@ -11,38 +11,43 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * All address spaces ({@code mm_struct}): their VMAs, page tables and pins.
+ * All address spaces ({@code mm_struct}) of the simulated kernel: their VMAs, page tables and pins.
  *
  * <p>An address space is identified by a number, {@code mm}, and a virtual page in it by another, {@code va}. A
- * <em>pin</em> is a reference that {@code pin_user_pages} has taken on the page at an address.
+ * <em>pin</em> is a reference that {@code pin_user_pages} has taken on the page at an address. The machine has at most
+ * one file, a shmem file, which all shared VMAs map.
  *
  * <p>There are no VMA objects. Each virtual page has the flags of its VMA, and its offset in the shmem file if the VMA
- * is shared. These arrays, like the arrays of PTEs and pins, are indexed by {@code mm * vas + va}.
+ * is shared. These arrays, like the arrays of PTEs and pins, are indexed by {@code mm * pagesPerMm + va}.
  *
- * <p>There is no PMD level either. A PMD mapping is stored as one PTE value for each of its pages, and a bit in
- * {@link #pmdBitmap} marks the range as PMD-mapped.
+ * <p>There is no PMD level either. A PMD mapping (a huge page) is stored as one PTE value for each of its pages, and a
+ * bit in {@link #pmdBitmap} marks the range as PMD-mapped.
+ *
+ * <p>On arm64, the PTEs of a <em>contpte block</em> share one TLB entry, and hardware may set the young or dirty bit in
+ * any PTE of the block. {@link #pte} gathers these bits from the whole block, and {@link #rawPte} does not.
  */
 public final class AddressSpaces {
+    /** The file offset of a page that is not in a shared VMA. */
     private static final int NO_OFFSET = -1;
 
-    /** A bit of {@link #pinFlags}: see {@link #pinWrite}. */
+    /** A bit of {@link #pinFlags}: the pin was taken for writing. */
     private static final int PIN_WRITE = 1;
 
-    /** A bit of {@link #pinFlags}: see {@link #pinPlaced}. */
-    private static final int PIN_PLACED = 1 << 1;
+    /** A bit of {@link #pinFlags}: the process has not unmapped or moved the page since it pinned the page. */
+    private static final int PIN_STILL_MAPPED = 1 << 1;
 
     /** The number of address spaces. */
-    private final int mms;
+    private final int mmCount;
 
     /** The number of virtual pages in each address space. */
-    private final int vas;
+    private final int pagesPerMm;
 
     /** 1 for each address space that exists, otherwise 0. */
     private final byte[] alive;
 
     private final PageTables tables;
 
-    /** The array inside {@link #tables}, for reads that need no young and dirty bits from a whole contpte block. */
+    /** The raw PTEs: the array inside {@link #tables}. Only read here, except when a snapshot is loaded. */
     private final long[] ptes;
 
     /** The {@link VmaFlags} of each virtual page. */
@@ -54,10 +59,10 @@ public final class AddressSpaces {
     /** The page that was pinned at each virtual page. It stays pinned if the address is unmapped. */
     private final SparseIntArray pins;
 
-    /** {@link #PIN_WRITE} and {@link #PIN_PLACED} for each pin. */
+    /** {@link #PIN_WRITE} and {@link #PIN_STILL_MAPPED} for each pin. */
     private final SparseIntArray pinFlags;
 
-    /** The number of {@code VM_MTE} pages per address space. */
+    /** For each address space, how many of its pages lie in VMAs with memory tagging ({@code VM_MTE}). */
     private final int[] mtePages;
 
     /** log2 of the pages per PMD; 0 if there are no PMD mappings. */
@@ -74,20 +79,21 @@ public final class AddressSpaces {
 
     public AddressSpaces(Geometry geometry, PageTables tables) {
         this.tables = tables;
-        mms = geometry.mms();
-        vas = geometry.vas();
-        alive = new byte[mms];
+        mmCount = geometry.mms();
+        pagesPerMm = geometry.vas();
+        alive = new byte[mmCount];
         ptes = tables.words();
-        vmas = new byte[mms * vas];
-        offsets = new SparseIntArray(geometry.offsets() == 0 ? 0 : mms * vas, NO_OFFSET);
-        pins = new SparseIntArray(mms * vas, Ids.NO_PFN);
-        pinFlags = new SparseIntArray(mms * vas, /* defaultValue= */ 0);
-        mtePages = new int[mms];
+        vmas = new byte[mmCount * pagesPerMm];
+        int filePages = geometry.offsets();
+        offsets = new SparseIntArray(filePages == 0 ? 0 : mmCount * pagesPerMm, NO_OFFSET);
+        pins = new SparseIntArray(mmCount * pagesPerMm, Ids.NO_PFN);
+        pinFlags = new SparseIntArray(mmCount * pagesPerMm, /* defaultValue= */ 0);
+        mtePages = new int[mmCount];
         pmdOrder = geometry.order();
-        int pmdRangesPerMm = pmdOrder == 0 ? 0 : vas >> pmdOrder;
+        int pmdRangesPerMm = pmdOrder == 0 ? 0 : pagesPerMm >> pmdOrder;
         // One bit for each range, rounded up to whole bytes.
         bitmapBytesPerMm = (pmdRangesPerMm + Byte.SIZE - 1) / Byte.SIZE;
-        pmdBitmap = new byte[mms * bitmapBytesPerMm];
+        pmdBitmap = new byte[mmCount * bitmapBytesPerMm];
     }
 
     // ---- existence
@@ -106,13 +112,13 @@ public final class AddressSpaces {
     public void remove(int mm) {
         alive[mm] = 0;
         tables.remove(mm);
-        Arrays.fill(vmas, mm * vas, (mm + 1) * vas, VmaFlags.NONE);
+        Arrays.fill(vmas, mm * pagesPerMm, (mm + 1) * pagesPerMm, VmaFlags.NONE);
         mtePages[mm] = 0;
-        if (offsets.length() > 0) {
-            offsets.clear(mm * vas, vas);
+        if (hasFile()) {
+            offsets.clear(mm * pagesPerMm, pagesPerMm);
         }
-        pins.clear(mm * vas, vas);
-        pinFlags.clear(mm * vas, vas);
+        pins.clear(mm * pagesPerMm, pagesPerMm);
+        pinFlags.clear(mm * pagesPerMm, pagesPerMm);
         if (pmdCount != 0) {
             pmdCount -= countBits(mm * bitmapBytesPerMm, (mm + 1) * bitmapBytesPerMm);
         }
@@ -121,9 +127,14 @@ public final class AddressSpaces {
 
     // ---- VMAs
 
+    /** Whether the machine has a shmem file, and so keeps file offsets. */
+    private boolean hasFile() {
+        return offsets.length() > 0;
+    }
+
     /** Whether any address space has a {@code VM_MTE} VMA. */
     public boolean anyTagged() {
-        for (int mm = 0; mm < mms; mm++) {
+        for (int mm = 0; mm < mmCount; mm++) {
             if (alive(mm) && mtePages[mm] > 0) {
                 return true;
             }
@@ -137,15 +148,16 @@ public final class AddressSpaces {
      * @throws IndexOutOfBoundsException if {@code va} is outside the address space
      */
     public byte vma(int mm, @VpnNo int va) {
-        return vmas[mm * vas + Objects.checkIndex(va, vas)];
+        return vmas[mm * pagesPerMm + Objects.checkIndex(va, pagesPerMm)];
     }
 
     /** The number of consecutive pages from {@code va} with equal VMA flags, capped at {@code max}. */
     public int vmaRunLength(int mm, @VpnNo int va, int max) {
-        int at = mm * vas + va;
-        // Compare the array with itself, shifted by one page. The first mismatch is the last page of the run.
-        int firstChange = Arrays.mismatch(vmas, at, at + max - 1, vmas, at + 1, at + max);
-        return firstChange < 0 ? max : firstChange + 1;
+        int at = mm * pagesPerMm + va;
+        // Compare the flags of each page with the flags of the next page. The first page that differs from its
+        // successor is the last page of the run. mismatch() returns -1 if no page differs.
+        int lastOfRun = Arrays.mismatch(vmas, at, at + max - 1, vmas, at + 1, at + max);
+        return lastOfRun < 0 ? max : lastOfRun + 1;
     }
 
     /**
@@ -161,33 +173,33 @@ public final class AddressSpaces {
         return n;
     }
 
-    /** {@link #setVma} for {@code count} pages whose current VMA flags are equal. */
+    /** Like {@link #setVma}, for {@code count} pages. All these pages must have the same VMA flags before the call. */
     public void setVmas(int mm, @VpnNo int va, int count, byte flags) {
-        int at = mm * vas + va;
+        int at = mm * pagesPerMm + va;
         if (VmaFlags.mte(vmas[at]) != VmaFlags.mte(flags)) {
             mtePages[mm] += VmaFlags.mte(flags) ? count : -count;
         }
         Arrays.fill(vmas, at, at + count, flags);
-        if (offsets.length() > 0 && !VmaFlags.shared(flags)) {
+        if (hasFile() && !VmaFlags.shared(flags)) {
             offsets.clear(at, count);
         }
     }
 
     /** Sets a page's VMA flags. Clears its file offset unless the VMA is shared. */
     public void setVma(int mm, @VpnNo int va, byte flags) {
-        int at = mm * vas + va;
+        int at = mm * pagesPerMm + va;
         if (VmaFlags.mte(vmas[at]) != VmaFlags.mte(flags)) {
             mtePages[mm] += VmaFlags.mte(flags) ? 1 : -1;
         }
         vmas[at] = flags;
-        if (offsets.length() > 0 && !VmaFlags.shared(flags)) {
+        if (hasFile() && !VmaFlags.shared(flags)) {
             offsets.set(at, NO_OFFSET);
         }
     }
 
     /** Removes the VMAs from a range of pages. */
     public void removeVmas(int mm, int first, int count) {
-        int at = mm * vas + first;
+        int at = mm * pagesPerMm + first;
         int done = 0;
         while (done < count) {
             int runLength = vmaRunLength(mm, Ids.vpn(first + done), count - done);
@@ -199,36 +211,37 @@ public final class AddressSpaces {
         if (count > 0) {
             Arrays.fill(vmas, at, at + count, VmaFlags.NONE);
         }
-        if (offsets.length() > 0 && count > 0) {
+        if (hasFile() && count > 0) {
             offsets.clear(at, count);
         }
     }
 
     /** The shmem page offset that a shared VMA maps here (from {@code vm_pgoff}), or -1. */
     public int offset(int mm, @VpnNo int va) {
-        return offsets.length() == 0 ? NO_OFFSET : offsets.get(mm * vas + va);
+        return hasFile() ? offsets.get(mm * pagesPerMm + va) : NO_OFFSET;
     }
 
     public void setOffset(int mm, @VpnNo int va, int offset) {
-        offsets.set(mm * vas + va, offset);
+        offsets.set(mm * pagesPerMm + va, offset);
     }
 
     /** Copies the VMAs for fork, skipping {@code VM_DONTCOPY} and clearing {@code VM_LOCKED}. */
     public void copyVmas(int mm, int child) {
-        System.arraycopy(vmas, mm * vas, vmas, child * vas, vas);
+        System.arraycopy(vmas, mm * pagesPerMm, vmas, child * pagesPerMm, pagesPerMm);
         mtePages[child] = mtePages[mm];
-        if (offsets.length() > 0) {
-            offsets.copy(mm * vas, child * vas, vas);
+        if (hasFile()) {
+            offsets.copy(mm * pagesPerMm, child * pagesPerMm, pagesPerMm);
         }
+        // Everything was copied. Now correct the child, one run of pages with equal flags at a time.
         int va = 0;
-        while (va < vas) {
-            int runLength = vmaRunLength(child, Ids.vpn(va), vas - va);
+        while (va < pagesPerMm) {
+            int runLength = vmaRunLength(child, Ids.vpn(va), pagesPerMm - va);
             byte flags = vma(child, Ids.vpn(va));
             if (VmaFlags.dontCopy(flags)) {
                 removeVmas(child, va, runLength);
             } else if (VmaFlags.locked(flags)) {
-                int at = child * vas + va;
-                byte unlocked = VmaFlags.locked(flags, false);
+                int at = child * pagesPerMm + va;
+                byte unlocked = VmaFlags.locked(flags, /* value= */ false);
                 Arrays.fill(vmas, at, at + runLength, unlocked);
             }
             va += runLength;
@@ -238,12 +251,12 @@ public final class AddressSpaces {
     // ---- PTEs
 
     /**
-     * The PTE, as {@link PteCodec} reads it.
+     * {@code ptep_get}: the PTE, in the format of {@link PteCodec}.
      *
      * @throws IndexOutOfBoundsException if {@code va} is outside the address space
      */
     public long pte(int mm, @VpnNo int va) {
-        return tables.get(mm, Ids.vpn(Objects.checkIndex(va, vas)));
+        return tables.get(mm, Ids.vpn(Objects.checkIndex(va, pagesPerMm)));
     }
 
     /** {@code set_pte_at}. Not for a PMD mapping. */
@@ -274,6 +287,8 @@ public final class AddressSpaces {
     /** {@code ptep_set_access_flags} or its PMD equivalent: upgrades access to the same page. */
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
         if (isPmdMapped(mm, va)) {
+            // A PMD is given as the PTE of its first page. The distance is 0 or negative, so this moves the PTE's PFN
+            // back.
             long pteOfFirstPage = PteCodec.advance(pte, pmdStart(va) - va);
             setPmd(mm, pmdStart(va), pteOfFirstPage);
         } else {
@@ -283,16 +298,17 @@ public final class AddressSpaces {
 
     /** The raw PTE, without young and dirty gathered from its contpte block. */
     public long rawPte(int mm, @VpnNo int va) {
-        return ptes[mm * vas + va];
+        return ptes[mm * pagesPerMm + va];
     }
 
     /**
-     * Whether a CPU or device that cannot set the access and dirty flags itself can make this access without a fault.
+     * Whether the PTE allows this access without any update. That matters for a CPU or device that cannot set the young
+     * and dirty bits itself: it faults unless the PTE is young already and, for a write, dirty already.
      */
     public boolean permits(int mm, @VpnNo int va, boolean write) {
-        long word = ptes[mm * vas + va];
-        // PteCodec.permits() says whether hardware can write without a fault or a PTE update.
-        return PteCodec.isYoung(word) && (write ? PteCodec.permits(word) : PteCodec.isValid(word));
+        long word = ptes[mm * pagesPerMm + va];
+        boolean isWritableAndDirty = PteCodec.permits(word);
+        return PteCodec.isYoung(word) && (write ? isWritableAndDirty : PteCodec.isValid(word));
     }
 
     /** A hardware read: marks the PTE or PMD young. */
@@ -318,7 +334,10 @@ public final class AddressSpaces {
         }
     }
 
-    /** The fault of a CPU without hardware flag updates, in which the kernel marks the PTE young or dirty. */
+    /**
+     * Simulates an access by a CPU that cannot set the young and dirty bits itself. The CPU faults, and the kernel sets
+     * the bits. If the CPU would fault again, the page table code has a bug, which is thrown as a {@link RepError}.
+     */
     private void takeFlagFault(int mm, @VpnNo int va, boolean write) {
         if (!resolveFlagFault(mm, va, write)) {
             throw new RepError(
@@ -327,8 +346,8 @@ public final class AddressSpaces {
     }
 
     /**
-     * Handles the fault, if any, of a CPU or device that cannot set the access and dirty flags itself. Returns false if
-     * the access would fault for ever.
+     * Makes the PTE young, and dirty for a write, unless {@link #permits} holds already. This is how the kernel handles
+     * the fault of a CPU or device that cannot set these bits itself. Returns false if the access would still fault.
      */
     public boolean resolveFlagFault(int mm, @VpnNo int va, boolean write) {
         if (!permits(mm, va, write)) {
@@ -347,7 +366,7 @@ public final class AddressSpaces {
     public boolean isPmdMapped(int mm, int va) {
         int range = va >> pmdOrder;
         // The pages after the last whole PMD-sized range have no bit.
-        int wholeRanges = vas >> pmdOrder;
+        int wholeRanges = pagesPerMm >> pmdOrder;
         if (pmdOrder == 0 || range >= wholeRanges) {
             return false;
         }
@@ -356,12 +375,12 @@ public final class AddressSpaces {
 
     /** The byte of {@link #pmdBitmap} that has the bit of a PMD-sized range. */
     private int bitmapIndex(int mm, int range) {
-        return mm * bitmapBytesPerMm + (range >> 3);
+        return mm * bitmapBytesPerMm + range / Byte.SIZE;
     }
 
     /** The bit of a PMD-sized range within its byte. */
     private static int bitmapMask(int range) {
-        return 1 << (range & 7);
+        return 1 << (range % Byte.SIZE);
     }
 
     /** Marks the PMD-sized range around the page as PMD-mapped or PTE-mapped. */
@@ -386,18 +405,20 @@ public final class AddressSpaces {
     }
 
     /**
-     * Counts the PMDs that refer to a folio. Skips the address spaces that cannot map the folio, because its PFN is
-     * outside the range of PFNs that they have ever mapped.
+     * Counts the PMDs that refer to the folio with this head page. The extra loop conditions only save time: there may
+     * be no PMDs at all, and {@code mayMap} is false if the folio lies outside the range of PFNs that an address space
+     * has ever mapped.
      */
     private int countPmdsOf(@PfnNo int head, boolean withMigrationEntries) {
         int n = 0;
-        for (int mm = 0; mm < mms && pmdCount > 0; mm++) {
+        for (int mm = 0; mm < mmCount && pmdCount > 0; mm++) {
             for (int i = 0; i < bitmapBytesPerMm && tables.mayMap(mm, head); i++) {
-                // Visit the set bits of the byte, from the lowest. "bits &= bits - 1" clears the lowest set bit.
-                for (int bits = pmdBitmap[mm * bitmapBytesPerMm + i] & 0xff; bits != 0; bits &= bits - 1) {
+                int bitmapByte = Byte.toUnsignedInt(pmdBitmap[mm * bitmapBytesPerMm + i]);
+                // Each set bit is a PMD. Visit them from the lowest: "bits &= bits - 1" clears the lowest set bit.
+                for (int bits = bitmapByte; bits != 0; bits &= bits - 1) {
                     int range = i * Byte.SIZE + Integer.numberOfTrailingZeros(bits);
                     int va = range << pmdOrder;
-                    if (refersTo(ptes[mm * vas + va], head, withMigrationEntries)) {
+                    if (refersTo(ptes[mm * pagesPerMm + va], head, withMigrationEntries)) {
                         n++;
                     }
                 }
@@ -406,6 +427,7 @@ public final class AddressSpaces {
         return n;
     }
 
+    /** Whether the PTE maps the page {@code head} or, if such entries count, is a migration entry for that page. */
     private static boolean refersTo(long pte, @PfnNo int head, boolean withMigrationEntries) {
         boolean maps = PteCodec.isPresent(pte) && PteCodec.pfn(pte) == head;
         return maps || (withMigrationEntries && PteCodec.isMigration(pte) && PteCodec.migrationPfn(pte) == head);
@@ -437,11 +459,12 @@ public final class AddressSpaces {
     }
 
     /**
-     * The address of the first PTE in the range whose kind is in the {@link PteCounts} mask {@code kinds}, or
-     * {@link Ids#NO_VPN}.
+     * The address of the first PTE in the range that is of a wanted kind, or {@link Ids#NO_VPN}.
+     *
+     * @param kinds a bit mask from {@link PteCounts}, with one bit for each kind of PTE, such as present or swap entry
      */
     private @VpnNo int firstOfKinds(int mm, int first, int last, int kinds) {
-        int base = mm * vas;
+        int base = mm * pagesPerMm;
         int at = tables.firstOfKinds(base + first, base + last, kinds);
         // The search returns an index past the range if it finds nothing.
         return at <= base + last ? Ids.vpn(at - base) : Ids.NO_VPN;
@@ -460,26 +483,27 @@ public final class AddressSpaces {
     /** Whether some migration entry, of any address space, refers to the page. */
     public boolean anyMigration(@PfnNo int pfn) {
         int last = ptes.length - 1;
-        for (int at = tables.firstOfKinds(0, last, PteCounts.MIGRATION_MASK);
-                at <= last;
-                at = tables.firstOfKinds(at + 1, last, PteCounts.MIGRATION_MASK)) {
+        // Jump from one migration entry to the next, through the PTEs of all address spaces.
+        int at = tables.firstOfKinds(0, last, PteCounts.MIGRATION_MASK);
+        while (at <= last) {
             if (PteCodec.migrationPfn(ptes[at]) == pfn) {
                 return true;
             }
+            at = tables.firstOfKinds(at + 1, last, PteCounts.MIGRATION_MASK);
         }
         return false;
     }
 
     /** The last page of every address space. */
     public @VpnNo int lastVa() {
-        return Ids.vpn(vas - 1);
+        return Ids.vpn(pagesPerMm - 1);
     }
 
     // ---- pins
 
     /** The page that was pinned at this address, or {@link Ids#NO_PFN}. */
     public @PfnNo int pin(int mm, @VpnNo int va) {
-        return Ids.pfn(pins.get(mm * vas + va));
+        return Ids.pfn(pins.get(mm * pagesPerMm + va));
     }
 
     /** Whether no page is pinned. */
@@ -489,27 +513,27 @@ public final class AddressSpaces {
 
     /** Whether the pin has {@code FOLL_WRITE}. */
     public boolean pinWrite(int mm, @VpnNo int va) {
-        return (pinFlags.get(mm * vas + va) & PIN_WRITE) != 0;
+        return (pinFlags.get(mm * pagesPerMm + va) & PIN_WRITE) != 0;
     }
 
     /** Whether the process has neither unmapped nor moved the page since pinning it. */
     public boolean pinPlaced(int mm, @VpnNo int va) {
-        return (pinFlags.get(mm * vas + va) & PIN_PLACED) != 0;
+        return (pinFlags.get(mm * pagesPerMm + va) & PIN_STILL_MAPPED) != 0;
     }
 
     public void setPin(int mm, @VpnNo int va, @PfnNo int pfn, boolean write) {
-        pins.set(mm * vas + va, pfn);
-        pinFlags.set(mm * vas + va, PIN_PLACED | (write ? PIN_WRITE : 0));
+        pins.set(mm * pagesPerMm + va, pfn);
+        pinFlags.set(mm * pagesPerMm + va, PIN_STILL_MAPPED | (write ? PIN_WRITE : 0));
     }
 
     /** Records that the page pinned here, if any, was unmapped or moved. */
     public void displacePin(int mm, @VpnNo int va) {
-        pinFlags.set(mm * vas + va, pinFlags.get(mm * vas + va) & ~PIN_PLACED);
+        pinFlags.set(mm * pagesPerMm + va, pinFlags.get(mm * pagesPerMm + va) & ~PIN_STILL_MAPPED);
     }
 
     public void removePin(int mm, @VpnNo int va) {
-        pins.set(mm * vas + va, Ids.NO_PFN);
-        pinFlags.set(mm * vas + va, 0);
+        pins.set(mm * pagesPerMm + va, Ids.NO_PFN);
+        pinFlags.set(mm * pagesPerMm + va, 0);
     }
 
     // ---- snapshots
@@ -532,26 +556,29 @@ public final class AddressSpaces {
         pins.load(in);
         pinFlags.load(in);
         in.get(pmdBitmap);
+        // A snapshot has no counters, so compute them again.
         tables.rebuildAfterLoad();
         pmdCount = countBits(0, pmdBitmap.length);
-        for (int mm = 0; mm < mms; mm++) {
+        for (int mm = 0; mm < mmCount; mm++) {
             mtePages[mm] = countMtePages(mm);
         }
     }
 
     private int countMtePages(int mm) {
         int n = 0;
-        for (int va = 0; va < vas; va++) {
-            n += VmaFlags.mte(vmas[mm * vas + va]) ? 1 : 0;
+        for (int va = 0; va < pagesPerMm; va++) {
+            n += VmaFlags.mte(vmas[mm * pagesPerMm + va]) ? 1 : 0;
         }
         return n;
     }
 
-    // ---- representation invariant
+    // ---- self-check
 
-    /** Describes an inconsistent VMA or PTE counter, or returns an empty string. */
+    /**
+     * Recounts everything for which a counter is kept. Describes the first wrong counter, or returns an empty string.
+     */
     public String miscounted() {
-        for (int mm = 0; mm < mms; mm++) {
+        for (int mm = 0; mm < mmCount; mm++) {
             if (mtePages[mm] != countMtePages(mm)) {
                 return "mm " + mm + ": counts " + mtePages[mm] + " VM_MTE pages, has " + countMtePages(mm);
             }

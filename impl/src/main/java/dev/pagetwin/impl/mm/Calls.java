@@ -10,12 +10,13 @@ import dev.pagetwin.spec.id.ZapReason;
 
 /**
  * The system call or page fault that is in progress in each address space, at most one. A call that takes several steps
- * keeps its local variables here between them.
+ * keeps its local variables here between them. A <em>step</em> is a piece of kernel code that runs without
+ * interruption, such as copying one PTE. {@code mm} is the number of an address space, and addresses are page numbers.
  *
- * <p>Each field is an array indexed by address space, and the kinds of call share the fields. A method under
- * "transitions" starts or advances one kind of call, and shows which fields that kind uses. A method under "queries"
- * reads a field under the name that it has for that kind. Unused fields are 0, so that equal calls give equal
- * snapshots.
+ * <p>Each field is an array indexed by address space. The kinds of call share the fields, like the members of a C
+ * union. The methods under "transitions" write the fields, one method for each kind of call. The methods under
+ * "queries" read them, so two queries may read the same field. Unused fields are 0, because the checker compares saved
+ * copies of the kernel's state (snapshots) byte by byte.
  *
  * <p>For example, {@link #fork} records the child and the next PTE to copy. Each later step of the fork reads them with
  * {@link #child} and {@link #va}, copies that PTE, and calls {@code fork} again with the address of the following PTE.
@@ -28,14 +29,21 @@ public final class Calls {
     /** The maximum number of attempts to reserve a tag storage block. */
     public static final int MAX_TRIES = 3;
 
-    /** The value of {@link #flag} in an mprotect that is clearing the tags of its next page. */
+    /**
+     * The value of {@link #flag} in an mprotect that is zeroing the memory tags of its next page. An mprotect that
+     * turns on memory tagging must do that for an untagged page before it changes the PTE.
+     */
     private static final byte CLEARING = 1;
 
-    /** The value of {@link #flag} in an mprotect that has found its next page untagged. */
+    /**
+     * The value of {@link #flag} in an mprotect that has found its next page untagged, but is not zeroing the tags yet.
+     */
     private static final byte SAW_UNTAGGED = 2;
 
     private static final CallKind[] KINDS = CallKind.values();
     private static final ZapReason[] REASONS = ZapReason.values();
+
+    // The 0 of an unused field, in each unit. These differ from Ids.NO_PFN and its like, which are -1.
     private static final @PfnNo int UNUSED_PFN = Ids.pfn(0);
     private static final @SlotNo int UNUSED_SLOT = Ids.slot(0);
     private static final @VpnNo int UNUSED_VPN = Ids.vpn(0);
@@ -47,7 +55,7 @@ public final class Calls {
     private final @VpnNo int[] va;
 
     /** The last PTE of the range. For mremap, the next PTE to move. */
-    private final @VpnNo int[] last;
+    private final @VpnNo int[] lastOrNext;
 
     /** The ordinal of a zap's {@link ZapReason}. */
     private final byte[] reason;
@@ -56,13 +64,14 @@ public final class Calls {
     private final int[] child;
 
     /**
-     * For most kinds of call, a boolean whose meaning depends on the kind. For an mprotect, it is 0, {@link #CLEARING}
-     * or {@link #SAW_UNTAGGED}.
+     * For most kinds of call, a boolean, which has its own query: {@link #rollingBack}, {@link #copied}, {@link
+     * #bypass}, {@link #unshare} or {@link #allocating}. For an mprotect, it is 0, {@link #CLEARING} or {@link
+     * #SAW_UNTAGGED}.
      */
     private final byte[] flag;
 
     /** The source page of a COW fault, or the tag storage block that is being reserved. */
-    private final @PfnNo int[] from;
+    private final @PfnNo int[] sourceOrBlock;
 
     /** The page on which the call holds a reference. */
     private final @PfnNo int[] page;
@@ -74,7 +83,7 @@ public final class Calls {
     private final @VpnNo int[] to;
 
     /** The old length of an mremap, or the failed attempts to reserve a block. */
-    private final int[] len;
+    private final int[] lenOrTries;
 
     /** The new length of an mremap. */
     private final int[] size;
@@ -86,15 +95,15 @@ public final class Calls {
         int n = geometry.mms();
         kind = new byte[n];
         va = new @VpnNo int[n];
-        last = new @VpnNo int[n];
+        lastOrNext = new @VpnNo int[n];
         reason = new byte[n];
         child = new int[n];
         flag = new byte[n];
-        from = new @PfnNo int[n];
+        sourceOrBlock = new @PfnNo int[n];
         page = new @PfnNo int[n];
         slot = new @SlotNo int[n];
         to = new @VpnNo int[n];
-        len = new int[n];
+        lenOrTries = new int[n];
         size = new int[n];
     }
 
@@ -108,7 +117,7 @@ public final class Calls {
     /** Records a zap that has yet to clear the populated PTEs from {@code first} to {@code lastVa}. */
     public void zap(int mm, @VpnNo int first, @VpnNo int lastVa, ZapReason why) {
         begin(mm, CallKind.ZAPPING, first);
-        last[mm] = lastVa;
+        lastOrNext[mm] = lastVa;
         reason[mm] = (byte) why.ordinal();
     }
 
@@ -124,7 +133,7 @@ public final class Calls {
      */
     public void protect(int mm, @VpnNo int next, @VpnNo int lastVa, boolean clearing) {
         begin(mm, CallKind.PROTECTING, next);
-        last[mm] = lastVa;
+        lastOrNext[mm] = lastVa;
         flag[mm] = clearing ? CLEARING : 0;
     }
 
@@ -136,38 +145,53 @@ public final class Calls {
     /**
      * Records an mremap of {@code pages} pages at {@code at} to {@code newSize} pages at {@code destination}.
      *
-     * @param next the next PTE to move, or {@link Ids#NO_VPN} while unmapping the destination and truncated tail
-     * @param back whether a failed call is rolling back
+     * @param next the next PTE to move, or {@link Ids#NO_VPN} while the call is still unmapping the destination and
+     *     the truncated tail, which is the part of the old range beyond the new size
+     * @param back whether the call has failed, and is moving the PTEs back
      */
     public void move(
             int mm, @VpnNo int at, int pages, @VpnNo int destination, int newSize, @VpnNo int next, boolean back) {
         begin(mm, CallKind.MOVING, at);
-        len[mm] = pages;
+        lenOrTries[mm] = pages;
         to[mm] = destination;
         size[mm] = newSize;
-        last[mm] = next;
+        lastOrNext[mm] = next;
         flag[mm] = toFlag(back);
     }
 
-    /** Records a COW or unshare fault that has yet to map its copy. It holds a reference on both pages. */
+    /**
+     * Records a copy-on-write (COW) fault that has copied a page and has yet to map the copy. The fault holds a
+     * reference on both pages.
+     *
+     * @param unshare whether the fault only makes the page exclusive ({@code FAULT_FLAG_UNSHARE}), without a write
+     */
     public void copy(int mm, @VpnNo int at, @PfnNo int original, @PfnNo int copy, boolean unshare) {
         begin(mm, CallKind.COPYING, at);
-        from[mm] = original;
+        sourceOrBlock[mm] = original;
         page[mm] = copy;
         flag[mm] = toFlag(unshare);
     }
 
-    /** Records a {@code PTRACE_POKEMTETAGS} and the page it holds. */
+    /**
+     * Records a debugger's write to memory tags ({@code PTRACE_POKEMTETAGS}), which has a reference on the page {@code
+     * held}.
+     */
     public void poke(int mm, @PfnNo int held) {
         begin(mm, CallKind.POKING, UNUSED_VPN);
         page[mm] = held;
     }
 
-    /** Records a tag storage reservation: the held page, its first block, and whether the folio is new. */
+    /**
+     * Records a page fault that is reserving tag storage.
+     *
+     * @param held the page that needs the storage, on which the fault has a reference
+     * @param block the first PFN of the first block to reserve
+     * @param allocating whether the fault has just allocated the folio, which is thus not mapped yet
+     */
     public void reserve(int mm, @VpnNo int at, @PfnNo int held, @PfnNo int block, boolean allocating) {
         begin(mm, CallKind.RESERVING, at);
         page[mm] = held;
-        from[mm] = block;
+        sourceOrBlock[mm] = block;
         flag[mm] = toFlag(allocating);
     }
 
@@ -176,11 +200,16 @@ public final class Calls {
      * failed.
      */
     public void reserveNext(int mm, @PfnNo int block, int tries) {
-        from[mm] = block;
-        len[mm] = tries;
+        sourceOrBlock[mm] = block;
+        lenOrTries[mm] = tries;
     }
 
-    /** Records a swap-in: the held page or {@link Ids#NO_PFN}, and whether it bypassed the swap cache. */
+    /**
+     * Records a fault on a swap entry.
+     *
+     * @param held the page on which the fault has a reference, or {@link Ids#NO_PFN} if it has no page yet
+     * @param bypass whether the page was read without adding it to the swap cache
+     */
     public void swapIn(int mm, @VpnNo int at, @SlotNo int swapSlot, @PfnNo int held, boolean bypass) {
         begin(mm, CallKind.SWAPPING_IN, at);
         slot[mm] = swapSlot;
@@ -188,17 +217,25 @@ public final class Calls {
         flag[mm] = toFlag(bypass);
     }
 
-    /** Records a swap-in that has freed its slot and has yet to map the held page. */
+    /**
+     * Records the last phase of a fault on a swap entry: the slot is freed, and the PTE for {@code held} is not set
+     * yet.
+     */
     public void install(int mm, @VpnNo int at, @SlotNo int swapSlot, @PfnNo int held) {
         begin(mm, CallKind.INSTALLING, at);
         slot[mm] = swapSlot;
         page[mm] = held;
     }
 
-    /** Records a THP collapse: its range, the new folio it holds, and whether the copy is done. */
+    /**
+     * Records khugepaged collapsing the pages from {@code first} to {@code lastVa} into a transparent huge page (THP).
+     *
+     * @param folio the new huge folio
+     * @param copied whether the pages have been copied into that folio
+     */
     public void collapse(int mm, @VpnNo int first, @VpnNo int lastVa, @PfnNo int folio, boolean copied) {
         begin(mm, CallKind.COLLAPSING, first);
-        last[mm] = lastVa;
+        lastOrNext[mm] = lastVa;
         page[mm] = folio;
         flag[mm] = toFlag(copied);
     }
@@ -213,15 +250,15 @@ public final class Calls {
         }
         kind[mm] = (byte) callKind.ordinal();
         va[mm] = at;
-        last[mm] = UNUSED_VPN;
+        lastOrNext[mm] = UNUSED_VPN;
         reason[mm] = 0;
         child[mm] = 0;
         flag[mm] = 0;
-        from[mm] = UNUSED_PFN;
+        sourceOrBlock[mm] = UNUSED_PFN;
         page[mm] = UNUSED_PFN;
         slot[mm] = UNUSED_SLOT;
         to[mm] = UNUSED_VPN;
-        len[mm] = 0;
+        lenOrTries[mm] = 0;
         size[mm] = 0;
     }
 
@@ -246,12 +283,12 @@ public final class Calls {
 
     /** The last PTE, of a zap, an mprotect or a collapse. */
     public @VpnNo int last(int mm) {
-        return last[mm];
+        return lastOrNext[mm];
     }
 
     /** The next PTE that mremap moves, or {@link Ids#NO_VPN} while it unmaps the destination and truncated tail. */
     public @VpnNo int next(int mm) {
-        return last[mm];
+        return lastOrNext[mm];
     }
 
     /** The destination of mremap. */
@@ -261,7 +298,7 @@ public final class Calls {
 
     /** The old length of mremap, in pages. */
     public int len(int mm) {
-        return len[mm];
+        return lenOrTries[mm];
     }
 
     /** The new length of mremap, in pages. */
@@ -309,7 +346,7 @@ public final class Calls {
 
     /** The source page of a COW fault. */
     public @PfnNo int from(int mm) {
-        return from[mm];
+        return sourceOrBlock[mm];
     }
 
     /** The new page of a COW fault or THP collapse, or the page that a swap-in holds, or {@link Ids#NO_PFN}. */
@@ -329,12 +366,12 @@ public final class Calls {
 
     /** The first PFN of the tag storage block being reserved. */
     public @PfnNo int block(int mm) {
-        return from[mm];
+        return sourceOrBlock[mm];
     }
 
     /** The number of failed attempts to reserve the tag storage block. */
     public int tries(int mm) {
-        return len[mm];
+        return lenOrTries[mm];
     }
 
     /** Whether any address space is reserving tag storage. */
@@ -367,6 +404,7 @@ public final class Calls {
     /** Whether {@code mmap_lock} is held for writing. */
     public boolean writeLocked(int mm) {
         boolean holdsWriteLock = switch (kind(mm)) {
+            // munmap and exit take the write lock, but MADV_DONTNEED takes only the read lock.
             case ZAPPING -> reason(mm) != ZapReason.DONTNEED;
             case FORKING, PROTECTING, MOVING, COLLAPSING -> true;
             case NONE, COPYING, SWAPPING_IN, INSTALLING, POKING, RESERVING -> false;
@@ -376,12 +414,12 @@ public final class Calls {
 
     /** Whether a call in progress holds the page table lock of this PTE. */
     public boolean pteLocked(int mm, @VpnNo int at) {
-        boolean collapsing = is(mm, CallKind.COLLAPSING) && at >= va[mm] && at <= last[mm];
+        boolean collapsing = is(mm, CallKind.COLLAPSING) && at >= va[mm] && at <= lastOrNext[mm];
         boolean initialisingTags = (clearing(mm) || sawUntagged(mm)) && va[mm] == at;
         return collapsing || initialisingTags;
     }
 
-    // ---- representation invariant
+    // ---- self-check
 
     /** Describes an invalid field of the call, or returns an empty string. */
     public String malformed(int mm, Geometry geometry) {
@@ -393,50 +431,51 @@ public final class Calls {
         }
         boolean isMremap = is(mm, CallKind.MOVING);
         boolean usesLen = isMremap || is(mm, CallKind.RESERVING);
-        // Only an mremap may have NO_VPN, which is negative, in "last".
-        boolean hasMremapField = last[mm] < 0 || to[mm] != 0 || (!usesLen && len[mm] != 0) || size[mm] != 0;
+        boolean hasStrayLen = !usesLen && lenOrTries[mm] != 0;
+        // Only an mremap may have NO_VPN, which is negative, in lastOrNext.
+        boolean hasMremapField = lastOrNext[mm] < 0 || to[mm] != 0 || hasStrayLen || size[mm] != 0;
         if (!isMremap && hasMremapField) {
             return "the call has a field of an mremap";
         }
         return unusedFieldsAreZero(mm) ? "" : "the call has a field that its kind does not use";
     }
 
-    /** Whether each field is within the geometry. {@link #last} and {@link #page} may also be -1, for "none". */
+    /** Whether each field is within the geometry. {@link #lastOrNext} and {@link #page} may also be -1, for "none". */
     private boolean argumentsAreInRange(int mm, Geometry geometry) {
-        // A reservation uses "len" for its failed attempts. An mremap's length may be the whole address space.
+        // A reservation uses lenOrTries for its failed attempts. An mremap's length may be the whole address space.
         int lenLimit = is(mm, CallKind.RESERVING) ? MAX_TRIES : geometry.vas() + 1;
         return isIndex(va[mm], geometry.vas())
-                && isIndexOrNone(last[mm], geometry.vas())
+                && isIndexOrNone(lastOrNext[mm], geometry.vas())
                 && isIndex(child[mm], geometry.mms())
                 && (flag[mm] == 0 || flag[mm] == 1 || sawUntagged(mm))
-                && isIndex(from[mm], geometry.frames())
+                && isIndex(sourceOrBlock[mm], geometry.frames())
                 && isIndexOrNone(page[mm], geometry.frames())
                 && isIndex(slot[mm], geometry.slots())
                 && isIndex(to[mm], geometry.vas())
-                && isIndex(len[mm], lenLimit)
+                && isIndex(lenOrTries[mm], lenLimit)
                 && isIndex(size[mm], geometry.vas() + 1);
     }
 
     /** Whether each field that the kind of call does not use is 0, and a call that must hold a page has one. */
     private boolean unusedFieldsAreZero(int mm) {
         return switch (kind(mm)) {
-            case NONE -> va[mm] == 0 && last[mm] == 0 && noReason(mm) && noChild(mm) && noFlag(mm) && noPages(mm);
-            case ZAPPING -> noChild(mm) && noFlag(mm) && noPages(mm);
-            case FORKING -> last[mm] == 0 && noReason(mm) && noFlag(mm) && noPages(mm);
-            case PROTECTING, MOVING -> noReason(mm) && noChild(mm) && noPages(mm);
-            case COPYING -> last[mm] == 0 && noReason(mm) && noChild(mm) && slot[mm] == 0 && holdsPage(mm);
-            case COLLAPSING -> noReason(mm) && noChild(mm) && from[mm] == 0 && slot[mm] == 0 && holdsPage(mm);
-            case SWAPPING_IN -> last[mm] == 0 && noReason(mm) && noChild(mm) && from[mm] == 0;
+            case NONE -> va[mm] == 0 && noLast(mm) && noReason(mm) && noChild(mm) && noFlag(mm) && noPagesOrSlot(mm);
+            case ZAPPING -> noChild(mm) && noFlag(mm) && noPagesOrSlot(mm);
+            case FORKING -> noLast(mm) && noReason(mm) && noFlag(mm) && noPagesOrSlot(mm);
+            case PROTECTING, MOVING -> noReason(mm) && noChild(mm) && noPagesOrSlot(mm);
+            case COPYING -> noLast(mm) && noReason(mm) && noChild(mm) && noSlot(mm) && holdsPage(mm);
+            case COLLAPSING -> noReason(mm) && noChild(mm) && noSourceOrBlock(mm) && noSlot(mm) && holdsPage(mm);
+            case SWAPPING_IN -> noLast(mm) && noReason(mm) && noChild(mm) && noSourceOrBlock(mm);
             case INSTALLING ->
-                last[mm] == 0 && noReason(mm) && noChild(mm) && noFlag(mm) && from[mm] == 0 && holdsPage(mm);
-            case RESERVING -> last[mm] == 0 && noReason(mm) && noChild(mm) && slot[mm] == 0 && holdsPage(mm);
+                noLast(mm) && noReason(mm) && noChild(mm) && noFlag(mm) && noSourceOrBlock(mm) && holdsPage(mm);
+            case RESERVING -> noLast(mm) && noReason(mm) && noChild(mm) && noSlot(mm) && holdsPage(mm);
             case POKING ->
-                last[mm] == 0
+                noLast(mm)
                         && noReason(mm)
                         && noChild(mm)
                         && noFlag(mm)
-                        && slot[mm] == 0
-                        && from[mm] == 0
+                        && noSlot(mm)
+                        && noSourceOrBlock(mm)
                         && holdsPage(mm)
                         && va[mm] == 0;
         };
@@ -450,8 +489,23 @@ public final class Calls {
         return value == -1 || isIndex(value, count);
     }
 
+    /** Whether {@link #page} is a real page, not {@link Ids#NO_PFN}. */
     private boolean holdsPage(int mm) {
         return page[mm] >= 0;
+    }
+
+    // Each of the following methods says that a field is unused, which means 0.
+
+    private boolean noLast(int mm) {
+        return lastOrNext[mm] == 0;
+    }
+
+    private boolean noSourceOrBlock(int mm) {
+        return sourceOrBlock[mm] == 0;
+    }
+
+    private boolean noSlot(int mm) {
+        return slot[mm] == 0;
     }
 
     private boolean noReason(int mm) {
@@ -466,8 +520,8 @@ public final class Calls {
         return flag[mm] == 0;
     }
 
-    private boolean noPages(int mm) {
-        return from[mm] == 0 && page[mm] == 0 && slot[mm] == 0;
+    private boolean noPagesOrSlot(int mm) {
+        return noSourceOrBlock(mm) && page[mm] == 0 && noSlot(mm);
     }
 
     // ---- snapshots
@@ -477,15 +531,15 @@ public final class Calls {
             out.putByte(kind[mm]);
             if (!is(mm, CallKind.NONE)) {
                 out.putInt(va[mm]);
-                out.putInt(last[mm]);
+                out.putInt(lastOrNext[mm]);
                 out.putByte(reason[mm]);
                 out.putInt(child[mm]);
                 out.putByte(flag[mm]);
-                out.putInt(from[mm]);
+                out.putInt(sourceOrBlock[mm]);
                 out.putInt(page[mm]);
                 out.putInt(slot[mm]);
                 out.putInt(to[mm]);
-                out.putInt(len[mm]);
+                out.putInt(lenOrTries[mm]);
                 out.putInt(size[mm]);
             }
         }
@@ -494,21 +548,22 @@ public final class Calls {
     public void load(Snapshot.Reader in) {
         for (int mm = 0; mm < kind.length; mm++) {
             CallKind saved = KINDS[in.getByte()];
-            // begin() keeps the count of forks right, and zeroes the fields. An unchanged kind needs neither.
+            // begin() updates the count of forks, and zeroes the fields. If the kind is unchanged, the count is right
+            // already, and the fields are either 0 already or overwritten below.
             if (!is(mm, saved)) {
                 begin(mm, saved, UNUSED_VPN);
             }
             if (saved != CallKind.NONE) {
                 va[mm] = Ids.vpn(in.getInt());
-                last[mm] = Ids.vpn(in.getInt());
+                lastOrNext[mm] = Ids.vpn(in.getInt());
                 reason[mm] = in.getByte();
                 child[mm] = in.getInt();
                 flag[mm] = in.getByte();
-                from[mm] = Ids.pfn(in.getInt());
+                sourceOrBlock[mm] = Ids.pfn(in.getInt());
                 page[mm] = Ids.pfn(in.getInt());
                 slot[mm] = Ids.slot(in.getInt());
                 to[mm] = Ids.vpn(in.getInt());
-                len[mm] = in.getInt();
+                lenOrTries[mm] = in.getInt();
                 size[mm] = in.getInt();
             }
         }

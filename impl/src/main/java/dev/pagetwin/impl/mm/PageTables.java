@@ -16,15 +16,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>The public accessors, such as {@link #get} and {@link #set}, are what core mm calls. An architecture may
- *       override them, as contpte does. Each includes the TLB flush that its caller in Linux would do.
+ *       override them, as arm64's contpte does. Each includes the TLB flush that its caller in Linux
+ *       would do.
  *   <li>The protected primitives {@link #word}, {@link #write}, {@link #exchange} and {@link #compareAndExchange}
- *       access one raw PTE. They give a racing {@link OtherCpu} its chance to act, and tell the hardware listener of
- *       each write.
+ *       access one raw PTE, and tell the hardware listener of each write. To test races, the checker can attach an
+ *       {@link OtherCpu}, which may set a young or dirty bit just before one of these accesses.
  * </ul>
  *
  * <p>A <em>word</em> is a raw 64-bit PTE as it is stored, in the format of {@link PteCodec}. A PTE is addressed by the
  * number of its address space, {@code mm}, and of its virtual page, {@code va}. An accessor whose name ends in
  * {@code All} acts on {@code count} consecutive PTEs, like Linux's {@code *_ptes} functions.
+ *
+ * <p>With <em>contpte</em>, an aligned group of PTEs that map consecutive pages, a <em>contpte block</em>, is
+ * <em>folded</em> into one TLB entry by setting {@code PTE_CONT} in each PTE. This class never folds. A <em>step</em>
+ * is one operation of the simulated kernel, such as a page fault.
  *
  * <p>The model has no TLB. A flush is only reported to the {@link HardwareListener}, through which the checker tests
  * the architecture's rules. That is all that the {@code flushed} methods do.
@@ -36,7 +41,10 @@ public class PageTables {
     /** Flag for {@link #clearYoungDirtyAll}: clear the dirty bit. */
     public static final int DIRTY = 1 << 1;
 
-    /** The number of PTEs that share one set of counters in {@link PteCounts}. Unrelated to a contpte block. */
+    /**
+     * The size of a <em>counting block</em>: this many consecutive PTEs share one set of counters in {@link #counts}. A
+     * counting block has nothing to do with a contpte block.
+     */
     public static final int BLOCK = 1 << PteCounts.BLOCK_SHIFT;
 
     /** The maximum number of PTEs, so that index arithmetic cannot overflow. */
@@ -47,7 +55,10 @@ public class PageTables {
 
     private final long[] words;
 
-    /** How many PTEs of each kind each {@link #BLOCK} has, so that a scan can skip the empty blocks. */
+    /**
+     * How many PTEs of each <em>kind</em> (present, swap entry, migration entry and so on) each counting block has. A
+     * search for one kind can thus skip the blocks that have no such PTE.
+     */
     private final PteCounts counts;
 
     /**
@@ -65,7 +76,7 @@ public class PageTables {
     /** The CPU's features, such as whether it sets the young and dirty bits itself. */
     private Cpu cpu = Cpu.DEFAULT;
 
-    /** See {@link #racedYoungWrites()}. */
+    /** How often a valid, young PTE has been overwritten while {@link #otherCpu} was set. */
     private int racedYoungWrites;
 
     private @Nullable HardwareListener listener;
@@ -151,7 +162,11 @@ public class PageTables {
         return store(mm, va, word);
     }
 
-    /** How often a valid, young PTE has been overwritten while another CPU was racing with the step. */
+    /**
+     * How often a valid, young PTE has been overwritten while another CPU was racing with the step. A subclass compares
+     * this count before and after it ages PTEs, to learn whether it has cleared a young bit that the other CPU had just
+     * set.
+     */
     protected final int racedYoungWrites() {
         return racedYoungWrites;
     }
@@ -176,13 +191,13 @@ public class PageTables {
         } while (compareAndExchange(mm, va, oldValue, change.applyAsLong(oldValue)) != oldValue);
     }
 
-    /** Stores a PTE and updates the counters and PFN bounds. Returns the old PTE. */
+    /** Stores a PTE without telling the listener, and updates the counters and PFN bounds. Returns the old PTE. */
     private long storeUnreported(int mm, int va, long word) {
-        int at = mm * vas + va;
-        long oldValue = words[at];
-        words[at] = word;
+        int index = mm * vas + va;
+        long oldValue = words[index];
+        words[index] = word;
         widenPfnBounds(mm, word);
-        counts.changed(at, oldValue, word);
+        counts.changed(index, oldValue, word);
         return oldValue;
     }
 
@@ -198,19 +213,19 @@ public class PageTables {
         return oldValue;
     }
 
-    /** Flushes the TLB of this CPU only, for {@code count} pages. */
+    /** Reports a flush of the TLB of this CPU only, for {@code count} pages. */
     protected final void flushedLocally(int mm, int va, int count) {
         if (listener != null) {
             listener.flushedLocally(mm, Ids.vpn(va), Ids.vpn(va + count - 1));
         }
     }
 
-    /** Flushes the TLB for {@code count} pages, including the barrier. */
+    /** Reports a completed TLB flush of {@code count} pages, on all CPUs and devices. */
     protected final void flushed(int mm, int va, int count) {
         flushed(mm, va, count, /* devices= */ true);
     }
 
-    /** Flushes the TLB and, if {@code devices}, calls {@code arch_invalidate_secondary_tlbs}. */
+    /** Reports a TLB flush on all CPUs and, if {@code devices}, on devices ({@code arch_invalidate_secondary_tlbs}). */
     protected final void flushed(int mm, int va, int count, boolean devices) {
         if (listener != null) {
             listener.flushed(mm, Ids.vpn(va), Ids.vpn(va + count - 1), devices);
@@ -218,8 +233,9 @@ public class PageTables {
     }
 
     /**
-     * The "break" of break-before-make, before {@code next} is written. If the old PTE and {@code next} are both valid
-     * and map different pages, clears the old PTE and flushes it from the TLB ({@code ptep_clear_flush}).
+     * Prepares for writing the PTE {@code next}. Arm's break-before-make rule forbids replacing a valid PTE directly by
+     * a valid PTE for another page. In that case, this method clears the old PTE and flushes it from the TLB ({@code
+     * ptep_clear_flush}).
      */
     protected final void breakFor(int mm, int va, long next) {
         long oldValue = word(mm, va);
@@ -270,6 +286,7 @@ public class PageTables {
     public long getAndClear(int mm, @VpnNo int va) {
         long pte = exchange(mm, va, PteCodec.NONE);
         flushed(mm, va, 1);
+        // A PTE can encode "dirty" in several ways. canonical() picks one, so that equivalent PTEs are equal.
         return PteCodec.canonical(pte);
     }
 
@@ -283,6 +300,7 @@ public class PageTables {
     /** {@code set_ptes}: maps two or more consecutive pages at empty PTEs. */
     public void setAll(int mm, @VpnNo int va, long pte, int count) {
         for (int i = 0; i < count; i++) {
+            // advance() adds i to the PFN in the PTE.
             write(mm, va + i, PteCodec.advance(pte, i));
         }
     }
@@ -291,7 +309,9 @@ public class PageTables {
     public long getAndClearAll(int mm, @VpnNo int va, int count) {
         long pte = PteCodec.withoutCont(exchange(mm, va, PteCodec.NONE));
         for (int i = va + 1; i < va + count; i++) {
-            pte = PteCodec.withFlagsOf(pte, exchange(mm, i, PteCodec.NONE));
+            long clearedPte = exchange(mm, i, PteCodec.NONE);
+            // withFlagsOf() adds the young and dirty bits of its second argument to the first.
+            pte = PteCodec.withFlagsOf(pte, clearedPte);
         }
         flushed(mm, va, count);
         return PteCodec.canonical(pte);
@@ -305,7 +325,10 @@ public class PageTables {
         flushed(mm, va, count);
     }
 
-    /** {@code ptep_set_access_flags}: upgrades access to the same page. */
+    /**
+     * {@code ptep_set_access_flags}: replaces a PTE by {@code pte}, which allows more access to the same page. Keeps a
+     * young or dirty bit that hardware has set meanwhile.
+     */
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
         update(mm, va, oldValue -> PteCodec.withFlagsOf(pte, oldValue));
         flushed(mm, va, 1);
@@ -335,8 +358,8 @@ public class PageTables {
     }
 
     /**
-     * Whether {@code flags} includes {@code flag}. A method of its own so that a seeded bug (a deliberate bug that
-     * tests the checker) can override it.
+     * Whether {@code flags} includes {@code flag}. A test of the checker overrides this method, to plant a bug that the
+     * checker must find.
      */
     protected boolean hasFlag(int flags, int flag) {
         return (flags & flag) != 0;
@@ -350,7 +373,10 @@ public class PageTables {
         return count == 1 ? getAndClear(mm, va) : getAndClearAll(mm, va, count);
     }
 
-    /** {@code modify_prot_commit_ptes}, for all or some of the PTEs of a {@link #modifyProtStart}. */
+    /**
+     * {@code modify_prot_commit_ptes}: writes new values to all or some of the PTEs that {@link #modifyProtStart} has
+     * cleared. {@code oldPte} is there only for an architecture's override.
+     */
     public void modifyProtCommit(int mm, @VpnNo int va, long oldPte, long newPte, int count) {
         if (count == 1) {
             set(mm, va, newPte);
@@ -392,7 +418,10 @@ public class PageTables {
         words[at(mm, va)] = PteCodec.mkYoung(words[at(mm, va)]);
     }
 
-    /** {@code set_pmd_at} or {@code pmd_clear}, including the caller's flush. Bypasses the PTE accessors. */
+    /**
+     * {@code set_pmd_at} or {@code pmd_clear}, including the caller's flush. There is no PMD level, so a PMD is stored
+     * as one PTE value for each of its {@code pages} pages. The listener hears of a single PMD write.
+     */
     final void setPmd(int mm, @VpnNo int va, int pages, long pmd) {
         long oldValue = words[at(mm, va)];
         for (int i = 0; i < pages; i++) {
@@ -409,8 +438,8 @@ public class PageTables {
 
     /** The hardware update of a PMD mapping on an access. */
     final void hardwareMarkPmd(int mm, @VpnNo int va, int pages, boolean write) {
-        for (int at = at(mm, va); at < at(mm, va + pages); at++) {
-            words[at] = PteCodec.mkYoung(write ? PteCodec.mkDirty(words[at]) : words[at]);
+        for (int i = at(mm, va); i < at(mm, va + pages); i++) {
+            words[i] = PteCodec.mkYoung(write ? PteCodec.mkDirty(words[i]) : words[i]);
         }
     }
 
@@ -418,45 +447,50 @@ public class PageTables {
     public final void remove(int mm) {
         lowestPfn[mm] = Integer.MAX_VALUE;
         highestPfn[mm] = -1;
+        // Jump from one non-empty PTE to the next.
         int last = at(mm, vas - 1);
-        int at = firstOfKinds(at(mm, 0), last, PteCounts.ALL);
-        while (at <= last) {
-            counts.changed(at, words[at], PteCodec.NONE);
-            words[at] = PteCodec.NONE;
-            at = firstOfKinds(at, last, PteCounts.ALL);
+        int index = firstOfKinds(at(mm, 0), last, PteCounts.ALL);
+        while (index <= last) {
+            counts.changed(index, words[index], PteCodec.NONE);
+            words[index] = PteCodec.NONE;
+            index = firstOfKinds(index, last, PteCounts.ALL);
         }
     }
 
     // ---- PTEs of a kind
 
     /**
-     * The index of the first PTE in the range whose kind is in the set {@code kinds} (see {@link PteCounts}), or
-     * {@code last + 1}.
+     * Searches {@link #words} from the index {@code from} to the index {@code last} for a PTE of a wanted kind. Returns
+     * its index, or {@code last + 1} if there is none.
+     *
+     * @param kinds a bit mask with bit number k set if the kind k is wanted; {@link PteCounts#ALL} means any non-empty
+     *     PTE
      */
     final int firstOfKinds(int from, int last, int kinds) {
-        int at = counts.skipEmptyBlocks(from, last, kinds);
-        while (at <= last) {
-            // Setting the low bits rounds up to the last index of the block.
-            int lastOfBlock = at | (BLOCK - 1);
+        int index = counts.skipEmptyBlocks(from, last, kinds);
+        while (index <= last) {
+            // Setting the low bits rounds up to the last index of the counting block.
+            int lastOfBlock = index | (BLOCK - 1);
             int end = Math.min(last, lastOfBlock);
-            for (; at <= end; at++) {
-                int kindBit = 1 << PteCounts.kind(words[at]);
+            for (; index <= end; index++) {
+                int kindBit = 1 << PteCounts.kind(words[index]);
                 if ((kinds & kindBit) != 0) {
-                    return at;
+                    return index;
                 }
             }
-            at = counts.skipEmptyBlocks(at, last, kinds);
+            index = counts.skipEmptyBlocks(index, last, kinds);
         }
         return last + 1;
     }
 
     /**
-     * Accounts for {@code count} PTEs in one {@link #BLOCK} changing from the kind of {@code oldValue} to the kind of
-     * {@code newValue}. Only for bulk operations that write {@link #words} directly. They must also report newly mapped
-     * PFNs to {@link #widenPfnBounds}.
+     * Updates the counters after a caller has written {@link #words} directly, as the loops over many PTEs do for
+     * speed. The caller has changed {@code count} PTEs, all in the counting block around {@code index}, from the kind
+     * of {@code oldValue} to the kind of {@code newValue}. The caller must also pass newly mapped PFNs to {@link
+     * #widenPfnBounds}.
      */
-    public final void changedAll(int at, long oldValue, long newValue, int count) {
-        counts.changeKind(at, PteCounts.kind(oldValue), PteCounts.kind(newValue), count);
+    public final void changedAll(int index, long oldValue, long newValue, int count) {
+        counts.changeKind(index, PteCounts.kind(oldValue), PteCounts.kind(newValue), count);
     }
 
     /** Widens the address space's PFN bounds to include {@code count} frames from {@code first}. */
@@ -473,7 +507,7 @@ public class PageTables {
         highestPfn[mm] = Math.max(highestPfn[mm], highestPfn[other]);
     }
 
-    /** The index of a PTE in {@link #words}. */
+    /** The index of a PTE in {@link #words}: the public form of {@link #at}. */
     public final int index(int mm, @VpnNo int va) {
         return at(mm, va);
     }
@@ -490,9 +524,9 @@ public class PageTables {
 
     /** Describes an inconsistent PTE counter or PFN bound, or returns an empty string. */
     public final String miscounted() {
-        for (int at = 0; at < words.length; at++) {
-            int pfn = pfnOf(words[at]);
-            int mm = at / vas;
+        for (int index = 0; index < words.length; index++) {
+            int pfn = pfnOf(words[index]);
+            int mm = index / vas;
             if (pfn >= 0 && (pfn < lowestPfn[mm] || pfn > highestPfn[mm])) {
                 return "mm " + mm + ": refers to pfn " + pfn + ", outside its PFN bounds";
             }

@@ -14,18 +14,28 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * All page frames, each with its {@code struct page}, data and tags. One value, 0 to 15, stands for the whole data of a
- * page. Freeing a frame zeroes its data but, as on hardware, leaves stale tags; only the flags say whether tags are
- * valid.
+ * The physical memory of the simulated kernel: all page frames, each with its {@code struct page}, its data and its
+ * memory tags. One value, 0 to 15, stands for the whole data of a page. A page has one 4-bit tag for each
+ * <em>granule</em>, the unit of memory that arm64's Memory Tagging Extension (MTE) tags. <em>Packed</em> tags are
+ * stored two to a byte. Freeing a frame zeroes its data but, as on hardware, leaves stale tags. Only the flag {@code
+ * PG_mte_tagged} says whether the tags are valid.
  *
- * <p>A folio is 2^order aligned frames. Its head page holds the refcount, lock, dirty flag and swap cache slot, and
- * accessors redirect tail pages to it. For tail page number i, the swap slot is the head's slot plus i, and the
- * migration destination is the head's destination plus i. Mapcounts, data and tags are per page.
+ * <p>A folio is 2^order aligned frames. The first frame, the head page, holds the folio's refcount, lock, dirty flag,
+ * swap cache slot and migration destination. The accessors for these fields accept any page of the folio. Mapcounts,
+ * data and tags are per page.
  *
- * <p>Every whole-page tag write and every setting of {@code PG_mte_tagged} is reported to the listener.
+ * <p>Each {@code struct page} is one long, called a <em>word</em>. {@link FrameWords} reads and writes the fields of a
+ * word, and {@link FrameWord} defines the flag bits.
+ *
+ * <p>With <em>dynamic tag storage</em>, the tags of a page are stored in another frame, which the kernel may also use
+ * for data. The kernel must <em>reserve</em> that frame before it writes tags. If the kernel uses a frame for both at
+ * once, this class corrupts the tags or the data, as hardware would.
  */
 public final class Frames {
+    // Short names for the flag bits of a word.
     private static final int ALLOCATED = FrameWord.ALLOCATED;
+
+    /** Marks the source of a migration once the destination has replaced it. */
     private static final int MOVED = FrameWord.MOVED;
 
     /**
@@ -40,6 +50,8 @@ public final class Frames {
     private static final int MTE_LOCK = FrameWord.MTE_LOCK;
     private static final int LAZY_FREE = FrameWord.LAZY_FREE;
     private static final int ANON_EXCLUSIVE = FrameWord.ANON_EXCLUSIVE;
+
+    /** Both {@link #MTE_TAGGED} and {@link #MTE_LOCK}. */
     private static final int MTE_BITS = FrameWord.MTE_BITS;
 
     /** The value read after tags overwrite data, or data overwrites tags. */
@@ -47,12 +59,13 @@ public final class Frames {
 
     private static final FolioLock[] LOCKS = FolioLock.values();
 
+    /** The number of granules, and so of tags, in a page. */
     private final int granules;
 
     /** The packed {@code struct page} of each frame, with accessors for its fields. */
-    private final FrameWords frames;
+    private final FrameWords structPages;
 
-    /** The array inside {@link #frames}. */
+    /** The array inside {@link #structPages}, indexed by PFN, for changes to several fields at once. */
     private final long[] words;
 
     /** For each head page, the number of pins on its folio. */
@@ -63,23 +76,26 @@ public final class Frames {
 
     private final TagMemory tags;
 
-    /** Whether tag storage is reserved for each frame. Empty without dynamic tag storage. */
+    /** For each page, 1 if storage is reserved for its tags, otherwise 0. Has length 0 without dynamic tag storage. */
     private final byte[] reserved;
 
     /** With dynamic tag storage, which frames store the tags of which data pages. Otherwise empty. */
     private final List<TagRegion> regions;
 
-    /** Whether all tag storage is dedicated to tags; see {@link #carveOut}. */
+    /** Whether all tag storage was set aside for tags at boot, so that no page needs a reservation. */
     private boolean carvedOut;
 
+    /**
+     * Is told of allocations and of writes to tags, so that the checker can test their order. Null if nobody checks.
+     */
     private @Nullable HardwareListener listener;
 
     /** @throws IllegalArgumentException if the geometry has more swap slots than a frame's word can number */
     public Frames(Geometry geometry) {
         int n = geometry.frames();
         granules = geometry.granules();
-        frames = new FrameWords(n);
-        words = frames.words;
+        structPages = new FrameWords(n);
+        words = structPages.words;
         pincount = new SparseIntArray(n, /* defaultValue= */ 0);
         migrationTo = new SparseIntArray(n, Ids.NO_PFN);
         tags = new TagMemory(geometry);
@@ -101,13 +117,16 @@ public final class Frames {
         return !has(pfn, ALLOCATED);
     }
 
-    /** Allocates a frame with one reference and zeroed data. Stale flags are kept so that checks can detect them. */
+    /**
+     * Allocates a frame with one reference and zeroed data. Keeps any tag flags that the last owner has left, so that
+     * the checker notices if the kernel forgets to clear them.
+     */
     public void allocate(@PfnNo int pfn) {
         if (listener != null) {
             listener.allocated(pfn);
         }
         // Clear the data and both counts, and keep everything else.
-        frames.keepOnly(pfn, ~(FrameWords.DATA | FrameWords.COUNTS));
+        structPages.keepOnly(pfn, ~(FrameWords.DATA | FrameWords.COUNTS));
         words[pfn] |= ALLOCATED | FrameWords.ONE_REFERENCE;
         setData(pfn, 0);
     }
@@ -117,34 +136,36 @@ public final class Frames {
      * frames.
      */
     public void prepCompound(@PfnNo int pfn, int order) {
-        frames.setOrder(pfn, order);
+        structPages.setOrder(pfn, order);
         for (int i = 1; i < (1 << order); i++) {
-            frames.setOrder(pfn + i, order);
+            structPages.setOrder(pfn + i, order);
             // A tail page has no refcount of its own.
-            frames.setCount(pfn + i, FrameWords.REFCOUNT_SHIFT, 0);
+            structPages.setCount(pfn + i, FrameWords.REFCOUNT_SHIFT, 0);
         }
     }
 
     /**
-     * Splits a folio to this order. Each new folio gets one reference for the task that has isolated it. If the folio
-     * is in the swap cache, it also gets one reference for each of its pages.
+     * Splits the folio with the head page {@code pfn} into folios of this order. Each new folio gets one reference, for
+     * the task that does the split. If the folio is in the swap cache, each new folio also gets one reference for each
+     * of its pages.
      */
     public void split(@PfnNo int pfn, int order) {
         int size = 1 << order;
         int swapCacheRefs = inSwapCache(pfn) ? size : 0;
         for (int i = pages(pfn) - 1; i >= 0; i--) {
-            frames.setOrder(pfn + i, order);
-            if (i > 0 && i % size == 0) {
-                // This page becomes a head, and takes its share of the swap cache's references from the old head.
-                frames.setCount(pfn + i, FrameWords.REFCOUNT_SHIFT, 1 + swapCacheRefs);
-                frames.add(pfn, FrameWords.REFCOUNT_SHIFT, -swapCacheRefs);
+            structPages.setOrder(pfn + i, order);
+            boolean becomesHead = i > 0 && i % size == 0;
+            if (becomesHead) {
+                // The new head takes its share of the swap cache's references from the old head.
+                structPages.setCount(pfn + i, FrameWords.REFCOUNT_SHIFT, 1 + swapCacheRefs);
+                addToRefcount(pfn, -swapCacheRefs);
             }
         }
     }
 
     /** Frees a frame without clearing its tag flags. */
     public void release(@PfnNo int pfn) {
-        frames.keepOnly(pfn, MTE_BITS);
+        structPages.keepOnly(pfn, MTE_BITS);
         pincount.set(pfn, 0);
         migrationTo.set(pfn, Ids.NO_PFN);
     }
@@ -152,12 +173,12 @@ public final class Frames {
     /** The folio's head page, or the frame itself if it is free. */
     public @PfnNo int head(@PfnNo int pfn) {
         // A folio is aligned to its size, so clearing the low "order" bits of the PFN finds the head.
-        return Ids.pfn(pfn & (-1 << frames.order(pfn)));
+        return Ids.pfn(pfn & (-1 << structPages.order(pfn)));
     }
 
     /** The order of the page's folio. */
     public int order(@PfnNo int pfn) {
-        return frames.order(pfn);
+        return structPages.order(pfn);
     }
 
     /** Whether the page's folio has several pages. */
@@ -167,44 +188,44 @@ public final class Frames {
 
     /** {@code folio_nr_pages}. */
     public int pages(@PfnNo int pfn) {
-        return 1 << frames.order(pfn);
+        return 1 << structPages.order(pfn);
     }
 
     public int refcount(@PfnNo int pfn) {
-        return frames.count(head(pfn), FrameWords.REFCOUNT_SHIFT);
+        return structPages.count(head(pfn), FrameWords.REFCOUNT_SHIFT);
     }
 
     /** {@code folio_get}. */
     public void get(@PfnNo int pfn) {
-        frames.add(head(pfn), FrameWords.REFCOUNT_SHIFT, 1);
+        addToRefcount(head(pfn), 1);
     }
 
     /** {@code folio_put_testzero}: drops a reference and returns whether it was the last. */
     public boolean putTestZero(@PfnNo int pfn) {
-        return frames.add(head(pfn), FrameWords.REFCOUNT_SHIFT, -1) == 0;
+        return addToRefcount(head(pfn), -1) == 0;
     }
 
     public int mapcount(@PfnNo int pfn) {
-        return frames.count(pfn, FrameWords.MAPCOUNT_SHIFT);
+        return structPages.count(pfn, FrameWords.MAPCOUNT_SHIFT);
     }
 
     /** How many PTEs map a page of the folio ({@code folio_mapcount}). */
     public int folioMapcount(@PfnNo int pfn) {
         int n = 0;
         for (int i = 0; i < pages(pfn); i++) {
-            n += frames.count(head(pfn) + i, FrameWords.MAPCOUNT_SHIFT);
+            n += structPages.count(head(pfn) + i, FrameWords.MAPCOUNT_SHIFT);
         }
         return n;
     }
 
     /** {@code folio_add_anon_rmap}: increments the mapcount. */
     public void addRmap(@PfnNo int pfn) {
-        frames.add(pfn, FrameWords.MAPCOUNT_SHIFT, 1);
+        addToMapcount(pfn, 1);
     }
 
     /** {@code folio_remove_rmap}: decrements the mapcount, and clears {@code PageAnonExclusive} at zero. */
     public void removeRmap(@PfnNo int pfn) {
-        if (frames.add(pfn, FrameWords.MAPCOUNT_SHIFT, -1) == 0) {
+        if (addToMapcount(pfn, -1) == 0) {
             set(pfn, ANON_EXCLUSIVE, false);
         }
     }
@@ -223,14 +244,17 @@ public final class Frames {
         return pincount.get(head(pfn));
     }
 
-    /** Adds 1 ({@code try_grab_page}) or -1 to the pin count. The caller adjusts the refcount. */
+    /**
+     * Changes the pin count: {@code delta} is 1 to pin ({@code try_grab_page}) and -1 to unpin. The caller adjusts the
+     * refcount.
+     */
     public void addPin(@PfnNo int pfn, int delta) {
         pincount.set(head(pfn), pincount(pfn) + delta);
     }
 
-    // ---- bulk operations on order-0 folios
+    // ---- shortcuts for the bulk operations, which run a system call over many order-0 pages at once
 
-    /** Whether a listener is set. */
+    /** Whether a listener is set. Bulk operations then avoid their shortcuts, which do not report everything to it. */
     public boolean hasListener() {
         return listener != null;
     }
@@ -242,15 +266,16 @@ public final class Frames {
 
     /** Whether there are no large folios. */
     public boolean noneLarge() {
-        return frames.noneLarge();
+        return structPages.noneLarge();
     }
 
     /** Whether no page is pinned or has a migration destination, so that {@link #words} holds all page metadata. */
     public boolean wordsHoldAllState() {
+        // none() means that no element of the array differs from its default value.
         return pincount.none() && migrationTo.none();
     }
 
-    /** Zeroes the tags of {@code count} newly allocated frames. */
+    /** Zeroes the tags of {@code count} newly allocated frames, without telling the listener. */
     public void zeroTags(@PfnNo int first, int count) {
         for (int i = first; i < first + count; i++) {
             tags.zero(Ids.pfn(i));
@@ -259,7 +284,8 @@ public final class Frames {
 
     /**
      * Shares a page with the child of a fork: adds a reference and a mapping, and clears {@code PageAnonExclusive}.
-     * Returns false, changing nothing, for a large folio or a pinned exclusive page.
+     * Returns false and changes nothing in two cases, which the caller must handle: the folio is large, or the page is
+     * exclusive and pinned, so that fork must copy it.
      */
     public boolean duplicate(@PfnNo int pfn) {
         long word = words[pfn];
@@ -270,10 +296,11 @@ public final class Frames {
         }
         words[pfn] = word & ~(long) ANON_EXCLUSIVE;
         if (FrameWords.countsFitInline(word)) {
+            // Neither count will overflow its bit field, so one addition increments both counts.
             words[pfn] += FrameWords.ONE_REFERENCE + FrameWords.ONE_MAPPING;
         } else {
-            frames.add(pfn, FrameWords.REFCOUNT_SHIFT, 1);
-            frames.add(pfn, FrameWords.MAPCOUNT_SHIFT, 1);
+            addToRefcount(pfn, 1);
+            addToMapcount(pfn, 1);
         }
         return true;
     }
@@ -289,17 +316,22 @@ public final class Frames {
     }
 
     /**
-     * Drops a mapping and a reference of an order-0 page, and transfers the PTE's dirty bit. Returns whether it was the
-     * last reference.
+     * Drops a mapping and a reference of an order-0 page. Returns whether that was the last reference.
+     *
+     * @param dirty whether the removed PTE was dirty, which makes the page dirty
      */
     public boolean drop(@PfnNo int pfn, boolean dirty) {
-        boolean unmapped = frames.add(pfn, FrameWords.MAPCOUNT_SHIFT, -1) == 0;
-        long kept = unmapped ? words[pfn] & ~(long) ANON_EXCLUSIVE : words[pfn];
-        words[pfn] = dirty ? kept | DIRTY : kept;
-        return frames.add(pfn, FrameWords.REFCOUNT_SHIFT, -1) == 0;
+        boolean wasLastMapping = addToMapcount(pfn, -1) == 0;
+        // A page that nobody maps is no longer exclusive to a process.
+        long word = wasLastMapping ? words[pfn] & ~(long) ANON_EXCLUSIVE : words[pfn];
+        words[pfn] = dirty ? word | DIRTY : word;
+        return addToRefcount(pfn, -1) == 0;
     }
 
-    /** Equivalent to a userspace tag store to each granule of the page. */
+    /**
+     * Sets all tags of the page, as user space would with one tag store for each granule. Unlike {@link #writeTags},
+     * this is not reported as a write of the whole page by the kernel.
+     */
     public void setTags(@PfnNo int pfn, byte[] packed) {
         tags.write(pfn, packed);
         afterTagWrite(pfn);
@@ -307,9 +339,9 @@ public final class Frames {
 
     // ---- folio state
 
-    /** The code path that isolated and locked the folio. */
+    /** Which kernel path, such as reclaim or migration, holds the folio lock. This only reads the lock. */
     public FolioLock lock(@PfnNo int pfn) {
-        return LOCKS[frames.lock(head(pfn))];
+        return LOCKS[structPages.lock(head(pfn))];
     }
 
     public boolean locked(@PfnNo int pfn) {
@@ -317,18 +349,19 @@ public final class Frames {
     }
 
     public void setLock(@PfnNo int pfn, FolioLock value) {
-        frames.setLock(head(pfn), value.ordinal());
+        structPages.setLock(head(pfn), value.ordinal());
     }
 
     /** The page's migration destination, or {@link Ids#NO_PFN}. */
     public @PfnNo int migrationTo(@PfnNo int pfn) {
-        int to = migrationTo.get(head(pfn));
-        return to == Ids.NO_PFN ? Ids.NO_PFN : Ids.pfn(to + pfn - head(pfn));
+        int destinationHead = migrationTo.get(head(pfn));
+        // The page keeps its position within the folio.
+        return destinationHead == Ids.NO_PFN ? Ids.NO_PFN : Ids.pfn(destinationHead + pfn - head(pfn));
     }
 
     /** Whether the migration destination has replaced the folio. */
     public boolean moved(@PfnNo int pfn) {
-        // On a destination, the same bit means EMPTY.
+        // MOVED shares its bit with EMPTY, so the bit does not count on a folio that is itself a destination.
         return has(head(pfn), MOVED) && lock(pfn) != FolioLock.DESTINATION;
     }
 
@@ -338,12 +371,20 @@ public final class Frames {
         return to != Ids.NO_PFN && has(to, EMPTY);
     }
 
-    /** Marks the head page of a migration destination as awaiting its copy. Clear the mark before unlocking it. */
+    /**
+     * Sets whether the migration destination with the head page {@code to} still awaits its copy. Clear this mark
+     * before unlocking the destination, or {@link #moved} would take the shared bit for {@code MOVED}.
+     */
     public void setEmpty(@PfnNo int to, boolean value) {
         set(to, EMPTY, value);
     }
 
-    /** Sets the head page of the folio's migration destination. */
+    /**
+     * Records the folio's migration destination.
+     *
+     * @param to the head page of the destination, or {@link Ids#NO_PFN}
+     * @param moved whether the destination has replaced the folio
+     */
     public void setMigrationTo(@PfnNo int pfn, @PfnNo int to, boolean moved) {
         migrationTo.set(head(pfn), to);
         set(head(pfn), MOVED, moved);
@@ -358,7 +399,9 @@ public final class Frames {
         set(head(pfn), DIRTY, value);
     }
 
-    /** Whether reclaim may discard the page: not {@code PG_swapbacked}. */
+    /**
+     * Whether the folio was freed with {@code MADV_FREE} (it lacks {@code PG_swapbacked}), so reclaim may discard it.
+     */
     public boolean lazyFree(@PfnNo int pfn) {
         return has(head(pfn), LAZY_FREE);
     }
@@ -386,34 +429,40 @@ public final class Frames {
 
     /** The slot of a page in the swap cache ({@code page_private}), or {@link Ids#NO_SLOT}. */
     public @SlotNo int slot(@PfnNo int pfn) {
-        int first = frames.slot(head(pfn));
-        return first == Ids.NO_SLOT ? Ids.NO_SLOT : Ids.slot(first + pfn - head(pfn));
+        int slotOfHead = structPages.slot(head(pfn));
+        // The pages of a folio have consecutive slots.
+        return slotOfHead == Ids.NO_SLOT ? Ids.NO_SLOT : Ids.slot(slotOfHead + pfn - head(pfn));
     }
 
     /** Sets the swap cache slot of the head page. Tail pages use the following slots. */
     public void setSlot(@PfnNo int pfn, @SlotNo int value) {
-        frames.setSlot(head(pfn), value);
+        structPages.setSlot(head(pfn), value);
     }
 
     public boolean inSwapCache(@PfnNo int pfn) {
+        // The field holds the slot plus 1, so 0 means that there is no slot.
         return (words[head(pfn)] & FrameWords.SLOT) != 0;
     }
 
     /** The page's data, 0 to 15. */
     public int data(@PfnNo int pfn) {
-        return frames.data(pfn);
+        return structPages.data(pfn);
     }
 
     public void setData(@PfnNo int pfn, int value) {
-        frames.setData(pfn, value);
-        if (!regions.isEmpty()) {
+        structPages.setData(pfn, value);
+        if (hasDynamicTagStorage()) {
             afterDataWrite(pfn);
         }
     }
 
-    // ---- tag storage
+    // ---- dynamic tag storage
 
-    /** {@code page_tag_storage_reserved}. */
+    private boolean hasDynamicTagStorage() {
+        return !regions.isEmpty();
+    }
+
+    /** {@code page_tag_storage_reserved}: whether storage is reserved for the page's tags. */
     public boolean reserved(@PfnNo int pfn) {
         return reserved[pfn] != 0;
     }
@@ -437,8 +486,10 @@ public final class Frames {
         }
         for (TagRegion region : regions) {
             int offset = frame - region.tagStart();
-            if (offset >= 0 && offset < region.tagPages()) {
-                // One frame of tag storage holds the tags of ratio() consecutive pages.
+            boolean isTagStorageOfRegion = offset >= 0 && offset < region.tagPages();
+            if (isTagStorageOfRegion) {
+                // One frame of tag storage holds the tags of ratio() consecutive data pages. The last of these pages
+                // may lie beyond the region, which holds() tests.
                 int first = region.memStart() + offset * region.ratio();
                 for (int pfn = first; pfn < first + region.ratio() && region.holds(pfn); pfn++) {
                     corruptTags(Ids.pfn(pfn));
@@ -459,15 +510,16 @@ public final class Frames {
      * allocated for data, the write also corrupts that data.
      */
     private void afterTagWrite(@PfnNo int pfn) {
-        if (regions.isEmpty()) {
+        if (!hasDynamicTagStorage()) {
             return;
         }
         for (TagRegion region : regions) {
             int storageFrame = region.tagStart() + (pfn - region.memStart()) / region.ratio();
             if (region.holds(pfn) && !isFree(Ids.pfn(storageFrame))) {
-                frames.setData(storageFrame, GARBAGE);
+                structPages.setData(storageFrame, GARBAGE);
             }
         }
+        // Writing tags without a reservation is a bug, unless all tag storage was set aside at boot.
         HardwareListener observer = listener;
         if (observer != null && reserved(pfn)) {
             observer.tagsWrittenInStorage(pfn);
@@ -494,7 +546,7 @@ public final class Frames {
         tags.read(pfn, packed);
     }
 
-    /** Writes all tags of the page, packed. */
+    /** A write by the kernel to all tags of the page. */
     public void writeTags(@PfnNo int pfn, byte[] packed) {
         tags.write(pfn, packed);
         reportTagsWritten(pfn);
@@ -530,7 +582,10 @@ public final class Frames {
         return has(pfn, MTE_TAGGED);
     }
 
-    /** {@code set_page_mte_tagged}, which also releases waiters on {@code PG_mte_lock}. */
+    /**
+     * {@code set_page_mte_tagged}: sets {@code PG_mte_tagged}, and {@code PG_mte_lock} too. The lock bit then stays
+     * set, and only means that nobody else may initialise the tags.
+     */
     public void setTagged(@PfnNo int pfn) {
         set(pfn, MTE_BITS, true);
         if (listener != null) {
@@ -556,18 +611,28 @@ public final class Frames {
         set(pfn, MTE_BITS, false);
     }
 
+    /** Changes the refcount of exactly this frame, which should be a head page. Returns the new refcount. */
+    private int addToRefcount(int pfn, int delta) {
+        return structPages.add(pfn, FrameWords.REFCOUNT_SHIFT, delta);
+    }
+
+    /** Changes the mapcount of a page. Returns the new mapcount. */
+    private int addToMapcount(int pfn, int delta) {
+        return structPages.add(pfn, FrameWords.MAPCOUNT_SHIFT, delta);
+    }
+
     private boolean has(@PfnNo int pfn, int flag) {
-        return frames.has(pfn, flag);
+        return structPages.has(pfn, flag);
     }
 
     private void set(@PfnNo int pfn, int flag, boolean value) {
-        frames.set(pfn, flag, value);
+        structPages.set(pfn, flag, value);
     }
 
     // ---- snapshots
 
     public void save(Snapshot.Writer out) {
-        frames.save(out);
+        structPages.save(out);
         pincount.save(out);
         migrationTo.save(out);
         tags.save(out);
@@ -579,7 +644,7 @@ public final class Frames {
     }
 
     public void load(Snapshot.Reader in) {
-        frames.load(in);
+        structPages.load(in);
         pincount.load(in);
         migrationTo.load(in);
         tags.load(in);

@@ -19,28 +19,30 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
  * page allocator while no tags are in it. A {@link TagRegion} pairs a range of data pages with the frames that store
  * their tags.
  *
- * <p>The frames that can hold tags are grouped in <em>blocks</em>, each of which stores the tags of a
- * fixed range of data pages. A block that holds no tags may be allocated for ordinary data. A block is identified by
- * its first PFN.
+ * <p>The frames that can hold tags are grouped in <em>blocks</em>, each of which stores the tags of a fixed range of
+ * data pages. A block that holds no tags may be allocated for ordinary data. A block is identified by its first PFN.
+ * Before a page can be tagged, the kernel must <em>reserve</em> the page's block: empty it of data, and keep it for
+ * tags.
  *
  * <p>The <em>users</em> of a block are the pages that have reserved it for their tags. A block is <em>claimed</em>
- * while a page fault is reserving it. The tags of a page without storage are <em>parked</em>: saved in a map by PFN,
- * until the page gets storage or is freed.
+ * while a page fault is reserving it. The tags of a page without storage are <em>saved</em>, or <em>parked</em>, in a
+ * map by PFN, until the page gets storage or is freed.
  *
  * <p>A new folio gets its blocks from {@link #tryReserve} if they are available at once. Otherwise a later fault calls
  * {@link #claim}, migrates the data out of each block, and ends with {@link #finish} or {@link #abort}.
  *
  * <p>On a machine without tag storage regions, {@link #isDynamic} is false and every page has storage.
  *
- * <table>
- *   <caption>Block states</caption>
- *   <tr><th>state</th><th>users</th><th>claimed</th><th>frames</th><th>leaves by</th></tr>
- *   <tr><td>data, free</td><td>0</td><td>no</td><td>free</td><td>allocation, {@link #claim}, {@link #take}</td></tr>
- *   <tr><td>data, used</td><td>0</td><td>no</td><td>some allocated</td><td>free, {@link #claim}</td></tr>
- *   <tr><td>claimed</td><td>0</td><td>yes</td><td>any, but no new allocations</td><td>{@link #take},
- *   {@link #abort}</td></tr>
- *   <tr><td>tags</td><td>1 or more</td><td>either</td><td>free</td><td>{@link #free} of the last user</td></tr>
- * </table>
+ * <p>This class is the standard behaviour. Subclasses override its protected methods, to model other schemes or bugs.
+ *
+ * <p>A block goes through these states:
+ *
+ * <ol>
+ *   <li>Available for data: the block has no users and is not claimed. Its frames may be allocated.
+ *   <li>Claimed: no more of its frames are allocated, and the fault migrates their data away. {@link #tryReserve} skips
+ *       this state, because it takes only empty blocks.
+ *   <li>Holding tags: the block has users. When {@link #free} removes the last user, it is available for data again.
+ * </ol>
  *
  * <p>Blocks that already hold tags are claimed too, so that they cannot be released during the reservation.
  */
@@ -50,10 +52,14 @@ public class TagStorage {
     /** The kernel's page frames. */
     protected final Frames frames;
 
-    /** When blocks are set aside for tags: on demand, while any {@code VM_MTE} VMA exists, or always. */
+    /**
+     * When blocks are kept from holding data. {@code ON_DEMAND}: each block once a page needs it. {@code WHEN_TAGGED}:
+     * all blocks while any {@code VM_MTE} VMA exists. {@code ALWAYS}: all blocks from boot, so pages need no
+     * reservation. Despite its name, this type has nothing to do with {@link #claimed}.
+     */
     private final Claim policy;
 
-    /** The size of one page's packed tags. */
+    /** The size in bytes of one page's <em>packed</em> tags, which are stored two to a byte. */
     private final int tagBytes;
 
     /** For each region, the calculator of which blocks hold the tags of which pages. */
@@ -76,6 +82,7 @@ public class TagStorage {
     /** The packed tags of pages without storage, by PFN. */
     private final IntObjectHashMap<byte[]> parked = new IntObjectHashMap<>();
 
+    /** Is told of cache maintenance and of blocks that change their use, so that the checker can test the order. */
     private @Nullable HardwareListener listener;
 
     /** Whether the running code is in atomic context, and so must not sleep. */
@@ -86,7 +93,7 @@ public class TagStorage {
         this(geometry, policy, frames, BlockRange::new);
     }
 
-    /** @param range creates the block arithmetic for a region */
+    /** @param range creates the calculator of which blocks hold the tags of which pages of a region */
     public TagStorage(Geometry geometry, Claim policy, Frames frames, Function<TagRegion, BlockRange> range) {
         this.frames = frames;
         this.policy = policy;
@@ -99,6 +106,7 @@ public class TagStorage {
         users = new int[frameCount];
         claimed = new byte[frameCount];
         if (policy == Claim.ALWAYS) {
+            // Tell the frames that tags may be written without a reservation.
             frames.carveOut();
         }
         for (int i = 0; i < frameCount; i++) {
@@ -112,7 +120,8 @@ public class TagStorage {
             }
             for (int i = 0; i < region.tagPages(); i++) {
                 int frame = region.tagStart() + i;
-                int offsetInBlock = i % region.block();
+                int framesPerBlock = region.block();
+                int offsetInBlock = i % framesPerBlock;
                 blockOfFrame[frame] = Ids.pfn(frame - offsetInBlock);
             }
         }
@@ -129,12 +138,12 @@ public class TagStorage {
         return regions.length > 0;
     }
 
-    /** Whether tag storage exists for the page. */
+    /** Whether the page can ever have tags: some block is assigned to it, whether reserved or not. */
     public boolean taggable(@PfnNo int pfn) {
         return !isDynamic() || regionOf[pfn] != NO_REGION;
     }
 
-    /** Whether tag storage exists for every page of the folio. */
+    /** Whether every page of the folio is {@link #taggable}. */
     public boolean folioTaggable(@PfnNo int pfn) {
         for (int i = 0; i < frames.pages(pfn); i++) {
             if (!taggable(Ids.pfn(frames.head(pfn) + i))) {
@@ -149,12 +158,16 @@ public class TagStorage {
         return isDynamic() && blockOfFrame[frame] != Ids.NO_PFN;
     }
 
-    /** Whether the page has usable tag storage. */
+    /** Whether the page's tags can be written now, without reserving a block first. */
     public boolean hasStorage(@PfnNo int pfn) {
         return !isDynamic() || frames.reserved(pfn) || (policy == Claim.ALWAYS && taggable(pfn));
     }
 
-    /** Whether the frame is unavailable for data because it is reserved, or being reserved, for tags. */
+    /**
+     * Whether the frame is unavailable for data because it is reserved, or being reserved, for tags.
+     *
+     * @param anyTaggedVma whether any process has a {@code VM_MTE} VMA
+     */
     public boolean unavailableForData(@PfnNo int frame, boolean anyTaggedVma) {
         if (!isStorage(frame)) {
             return false;
@@ -168,7 +181,7 @@ public class TagStorage {
         return policy == Claim.WHEN_TAGGED;
     }
 
-    /** Whether the folio's migration destination must support tags. */
+    /** Whether the folio may migrate only to {@link #taggable} frames, because a page of it has tags or tag storage. */
     public boolean needsTaggableDestination(@PfnNo int pfn) {
         boolean usesTags = false;
         for (int i = 0; isDynamic() && i < frames.pages(pfn); i++) {
@@ -201,7 +214,8 @@ public class TagStorage {
     }
 
     /**
-     * Visits the tag storage blocks of a page range in order. Returns false if the visitor stops or a block is missing.
+     * Visits, in order, the blocks that hold the tags of {@code pages} pages from {@code pfn}. The pages may span
+     * several regions. Returns false if the visitor stops, or if no block exists for one of the pages.
      */
     protected final boolean visit(@PfnNo int pfn, int pages, Visitor visitor) {
         for (int at = pfn; at < pfn + pages; ) {
@@ -213,14 +227,20 @@ public class TagStorage {
             int regionEnd = regions[regionIndex].memStart() + regions[regionIndex].memPages();
             int pagesInRegion = Math.min(pfn + pages, regionEnd) - at;
             BlockRange range = ranges[regionIndex];
-            if (!range.fits(at, pagesInRegion)) {
+            boolean regionHasAllBlocks = range.fits(at, pagesInRegion);
+            if (!regionHasAllBlocks) {
                 return false;
             }
-            int first = range.first(at);
-            for (int block = first; block < first + range.count(at, pagesInRegion); block++) {
-                int start = range.start(block);
-                boolean isMissing = start >= users.length;
-                if (isMissing || !visitor.visit(Ids.pfn(start), range.users(at, pagesInRegion, block))) {
+            // BlockRange numbers the blocks of a region from 0, whereas the visitor gets a block's first PFN.
+            int firstNumber = range.first(at);
+            for (int number = firstNumber; number < firstNumber + range.count(at, pagesInRegion); number++) {
+                int blockPfn = range.start(number);
+                boolean isBeyondMemory = blockPfn >= users.length;
+                if (isBeyondMemory) {
+                    return false;
+                }
+                int addedUsers = range.users(at, pagesInRegion, number);
+                if (!visitor.visit(Ids.pfn(blockPfn), addedUsers)) {
                     return false;
                 }
             }
@@ -244,6 +264,7 @@ public class TagStorage {
 
     /** Whether no frame of a block holds data. */
     public boolean empty(@PfnNo int block) {
+        // Walk from the first frame of the block for as long as the frames belong to this block.
         int i = block;
         do {
             if (!frames.isFree(Ids.pfn(i))) {
@@ -290,15 +311,16 @@ public class TagStorage {
      * {@link Ids#NO_PFN} to get the first block. Returns {@link Ids#NO_PFN} if no block follows.
      */
     public @PfnNo int nextBlock(@PfnNo int pfn, @PfnNo int after) {
-        // These are arrays so that the lambda can assign to them.
+        // Skip the blocks up to and including "after", and stop at the next block. The two variables are arrays so that
+        // the lambda can assign to them.
         int[] found = {Ids.NO_PFN};
-        boolean[] isPastAfter = {after == Ids.NO_PFN};
+        boolean[] wantsNextBlock = {after == Ids.NO_PFN};
         visit(frames.head(pfn), frames.pages(pfn), (block, addedUsers) -> {
-            if (isPastAfter[0]) {
+            if (wantsNextBlock[0]) {
                 found[0] = block;
                 return false;
             }
-            isPastAfter[0] = block == after;
+            wantsNextBlock[0] = block == after;
             return true;
         });
         return Ids.pfn(found[0]);
@@ -323,9 +345,7 @@ public class TagStorage {
         forEachBlock(frames.head(pfn), frames.pages(pfn), (block, addedUsers) -> setClaimed(block, false));
     }
 
-    /**
-     * Adds users to a tag storage block. Before the block gets its first user, its data cache lines are invalidated.
-     */
+    /** Counts more pages as users of a block. If the block had no user, it first changes from data to tags. */
     protected void take(@PfnNo int block, int addedUsers) {
         if (users[block] == 0) {
             switchToTags(block);
@@ -333,7 +353,7 @@ public class TagStorage {
         users[block] += addedUsers;
     }
 
-    /** Called before a block gets its first user. */
+    /** Prepares a block that is about to get its first user: discards its cached data, and tells the listener. */
     protected void switchToTags(@PfnNo int block) {
         invalidateData(block);
         reportReserved(block);
@@ -347,15 +367,15 @@ public class TagStorage {
     }
 
     /**
-     * Called before any frame is allocated. Does nothing here. {@link HookedTagStorage} asks the design to give back
-     * the frame's block.
+     * Called before any frame is allocated. Does nothing here. The subclass {@link HookedTagStorage} runs a
+     * <em>design</em>, a scheme for tag storage that a user has written and wants to test. A design may keep a block
+     * that has no users, so that subclass asks the design here to give back the frame's block.
      */
     public void beforeAllocation(@PfnNo int frame) {}
 
     /**
-     * Asks a design to give back each block that holds no tags, and reports the blocks that the design keeps. A design
-     * is a user's own mechanism that is under test. Does nothing here, since this class releases a block with its last
-     * user.
+     * Asks the design to give back each block that has no users, and passes {@code report} a description of each block
+     * that the design keeps. Does nothing here, since this class releases a block when its last user is freed.
      */
     public void reclaimIdleBlocks(Consumer<String> report) {}
 
@@ -395,7 +415,10 @@ public class TagStorage {
         }
     }
 
-    /** Whether freeing these pages of one allocation releases tag storage. */
+    /**
+     * Whether freeing these pages must release tag storage. The pages were allocated together, so the first page's flag
+     * stands for all of them.
+     */
     protected boolean releases(@PfnNo int head, int pages) {
         return frames.reserved(head);
     }
@@ -411,8 +434,9 @@ public class TagStorage {
     /** Called when a block has lost its last user. */
     protected void switchToData(@PfnNo int block) {
         reportReleased(block);
-        // Report the block as dirty at once. This class cleans it before its next use anyway, so tracking whether
-        // data really used it would only add states for the checker to explore.
+        // From now on, data may leave dirty cache lines in the block. Pretend that this happens at once. The lines are
+        // discarded before the block holds tags again in any case, so telling a used block from an unused block would
+        // only give the checker more states to explore.
         if (listener != null) {
             listener.dataWritten(block);
         }
@@ -463,6 +487,7 @@ public class TagStorage {
     protected void restoreSavedTags(@PfnNo int pfn) {
         byte[] packed = parked.remove(pfn);
         if (packed != null) {
+            // Linux's protocol for initialising tags: take PG_mte_lock, write the tags, and set PG_mte_tagged.
             frames.tryTagLock(pfn);
             frames.writeTags(pfn, packed);
             frames.setTagged(pfn);
@@ -485,7 +510,10 @@ public class TagStorage {
 
     // ---- checker queries
 
-    /** Describes each leak: tags saved for a page that is free or has tag storage. */
+    /**
+     * Passes {@code report} a description of each leak. Saved tags have leaked if their page is free, or has tag
+     * storage by now, because they should then have been freed or restored.
+     */
     public void leakedTags(Consumer<String> report) {
         for (int i : parked.keySet().toSortedArray()) {
             if (frames.isFree(Ids.pfn(i)) || hasStorage(Ids.pfn(i))) {

@@ -44,32 +44,33 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  * The abstraction function: reads the implementation's state through a {@link KernelView}, and builds the
  * specification's {@link Machine} that it stands for. The two sides can then be compared with {@code equals}.
  *
+ * <p>The <i>specification</i> is an abstract model of Linux's memory management, and the <i>implementation</i> is a
+ * small kernel that the checker runs side by side with it. <i>Saved tags</i> are the copy of a page's memory tags that
+ * is kept while the page is in swap. A <i>design</i> is the scheme for managing tags that is under test. Two kinds of
+ * block occur. A <i>contpte block</i> is a group of PTEs that share one TLB entry on arm64. With <i>dynamic tag
+ * storage</i>, a <i>storage block</i> is a group of frames that holds either the tags of other pages or ordinary data.
+ *
  * <p>Some differences cannot be seen by any program. To tolerate such a difference, this class copies the value from
- * the specification's state, which the methods take as {@code spec}. This is the only place where the strict comparison
- * tolerates anything; {@code Refinement} adds the choices that a design may make. The complete list of tolerances:
+ * the specification's state, which the methods take as {@code spec}. The complete list of tolerances:
  *
  * <ul>
  *   <li>The tags of a page without PG_mte_tagged read as zero: no PTE exposes them.
  *   <li>The data of a free frame, an unused swap slot, or a slot whose page is in the swap cache reads as zero: the
  *       next owner overwrites it, or the cached page holds it.
  *   <li>Saved tags are optional while a tagged page is in the swap cache: the page holds the tags.
- *   <li>A page that was read into the swap cache but is not mapped yet may already have the slot's saved tags, since no
- *       program can see them. So may a migration copy of that page. If the page leaves the swap cache unmapped, its
- *       tags do not matter either: only a page fault still refers to it, and will drop it.
- *   <li>A page may lack its tags until the page fault sets its PTE.
+ *   <li>A page that was read from swap but is not mapped yet may get its tags earlier than in the specification. See
+ *       {@link #mayHaveTagsEarly}.
+ *   <li>A page that was read from swap may also get its tags later, up to the moment when the fault sets its PTE.
  *   <li>The content of a slot with swap count 0 is taken from the specification. Saved tags are optional there
  *       and in the swap slot cache, but must be gone once the slot is free.
  *   <li>With contpte, a PTE may be dirty because another PTE of the same folio and mm is dirty: hardware records a
- *       write for the whole block. The specification adopts that bit, because later steps read it.
- *   <li>A PTE may be young or old where the specification leaves the access flag unknown: an access to another page of
- *       the folio may have been recorded for the block.
- *   <li>Ghost state (the values that user space last stored) is copied from the specification.
+ *       write for the whole block. {@link #adopted} copies that bit into the specification.
+ *   <li>A PTE may be young or old where the specification leaves the access flag unknown: hardware may have recorded
+ *       an access to another page of the same contpte block.
+ *   <li>Ghost state, the record of what user space last stored, exists only in the specification and is copied.
  * </ul>
  *
- * <p><i>Saved tags</i> are the copy of a page's memory tags that is kept while the page is in swap. A <i>design</i> is
- * the scheme for managing tags that is under test. With <i>dynamic tag storage</i>, a block of frames holds either the
- * tags of other pages or ordinary data. The class also decodes return codes and raw PTEs, for {@link EventLog} and for
- * reports.
+ * <p>The class also decodes return codes and raw PTEs, for {@link EventLog} and for reports.
  *
  * <p>Building a {@code Machine} is slow, so {@link #matchesExactly} first compares the two sides in place.
  * {@code MmAbstraction} and {@code SwapAbstraction} are the parts of this class for address spaces and for swap.
@@ -129,8 +130,8 @@ public final class Abstraction {
     }
 
     /**
-     * Decodes a raw PTE as the MMU would; null if it is invalid. An old PTE counts as valid, because the TLB may have
-     * cached the translation before the flag was cleared.
+     * Decodes a raw PTE as the MMU would; null if it is invalid. A PTE whose young bit is clear counts as valid,
+     * because the TLB may have cached the translation before that bit was cleared.
      */
     public static HardwareEvent.@Nullable Translation translation(Bounds bounds, long word) {
         return PteCodec.isValid(word) ? validTranslation(bounds, word) : null;
@@ -141,6 +142,8 @@ public final class Abstraction {
         return new HardwareEvent.Translation(
                 PteCodec.isZero(word) ? zeroPage(bounds) : Pfn.of(PteCodec.pfn(word)),
                 PteCodec.isCont(word),
+                // "writable" is whether software allows writes, and "writes" is whether hardware allows them. The two
+                // differ for a writable PTE that is still clean.
                 /* writable= */ PteCodec.prot(word) == Prot.RW,
                 /* writes= */ PteCodec.permits(word),
                 PteCodec.isTagged(word),
@@ -148,7 +151,7 @@ public final class Abstraction {
                 PteCodec.isYoung(word));
     }
 
-    /** The PFN of the zero page in hardware events: one past the last frame. */
+    /** The PFN that stands for the shared zero page. That page is not one of the frames, so it gets the next number. */
     private static Pfn zeroPage(Bounds bounds) {
         return new Pfn(bounds.pages());
     }
@@ -169,6 +172,7 @@ public final class Abstraction {
             entries.add(translation);
             if (translation != null) {
                 Pfn page = translation.page();
+                // A folio is named by its head page. The zero page has no folio, and stands for itself.
                 folios.add(page.equals(zeroPage(bounds)) ? page : Pfn.of(view.head(page.index())));
             }
         }
@@ -176,7 +180,10 @@ public final class Abstraction {
                 written.mm(), Va.of(first), Collections.unmodifiableList(entries), folios);
     }
 
-    /** Appends to a cache key everything that {@link #block} reads for the PTE at the address {@code written}. */
+    /**
+     * Appends to {@code key} everything that {@link #block} reads for the PTE at the virtual page {@code written}.
+     * Equal keys thus mean equal blocks, which lets the caller cache what it has concluded about a block.
+     */
     void appendBlock(int mm, int written, LongArrayList key) {
         key.add(view.alive(mm) ? 1 : 0);
         // Round down to the start of the block, whose size is a power of two.
@@ -196,7 +203,7 @@ public final class Abstraction {
         return view.rawPte(mm.index(), va.index());
     }
 
-    /** Whether the implementation folds PTEs into contpte blocks. */
+    /** Whether the implementation uses contpte. To <i>fold</i> PTEs is to join them into a contpte block. */
     boolean folds() {
         return view.folds();
     }
@@ -206,7 +213,10 @@ public final class Abstraction {
         return ResultCode.isRejected(resultCode) && ResultCode.rejection(resultCode) == reason;
     }
 
-    /** Reads the implementation state that the specification does not model. Each call overwrites the last result. */
+    /**
+     * Reads what the tolerances hide: the tag memory of every frame, even an untagged one, and the data and saved tags
+     * of every swap slot, even an unused one. Each call overwrites and returns the same object.
+     */
     public HiddenState hiddenState() {
         if (lastHiddenState == null) {
             lastHiddenState = new HiddenState(bounds.pages(), bounds.slots(), bounds.granules());
@@ -219,7 +229,8 @@ public final class Abstraction {
         }
         for (int slot = 0; slot < bounds.slots(); slot++) {
             Arrays.fill(tags, (byte) 0);
-            // Ask by slot alone, without naming a process or an address.
+            // expectedTags() copies the saved tags of the slot into "tags". The -1 means that no particular PTE is
+            // meant.
             boolean hasSavedTags = view.expectedTags(/* mm= */ -1, /* va= */ -1, slot, tags);
             hiddenState.setSlot(slot, hasSavedTags, tags, view.slotData(slot));
         }
@@ -241,22 +252,27 @@ public final class Abstraction {
 
     /** Builds the implementation's state, and takes the content of each frame from {@code pages}. */
     private Machine machine(Machine spec, Function<Pfn, Page> pages) {
-        // IdMap.of() calls its function for each id, and leaves out the ids for which it returns null.
+        // The swap slots in which the implementation differs. All other slots are taken from the specification.
         Map<SlotId, ReportedMachine.Slot> differing = swap.differingSlots(spec);
+        // IdMap.of() calls its function for each id, and leaves out the ids for which the function returns null.
+        Bounds ids = spec.bounds();
         return new Machine(
-                spec.bounds(),
-                IdMap.of(spec.bounds().mmIds(), id -> view.alive(id.index()) ? addressSpaces.mm(id, spec) : null),
+                ids,
+                /* mms= */ IdMap.of(ids.mmIds(), id -> view.alive(id.index()) ? addressSpaces.mm(id, spec) : null),
                 new SharedFile(
-                        IdMap.of(spec.bounds().offsetIds(), id -> fileEntry(id.index())),
+                        IdMap.of(ids.offsetIds(), id -> fileEntry(id.index())),
                         spec.file().ghost()),
-                IdMap.of(spec.bounds().pfns(), id -> isHead(id.index()) ? folio(id.index()) : null),
-                IdMap.of(spec.bounds().pfns(), pages::apply),
+                /* folios= */ IdMap.of(ids.pfns(), id -> isHead(id.index()) ? folio(id.index()) : null),
+                /* pages= */ IdMap.of(ids.pfns(), pages::apply),
                 swap.slots(spec, differing),
                 swap.tagStore(spec, differing),
-                IdMap.of(spec.bounds().deviceIds(), id -> view.deviceState(id.index())));
+                /* devices= */ IdMap.of(ids.deviceIds(), id -> view.deviceState(id.index())));
     }
 
-    /** The implementation's reference counts and leaked saved tags. */
+    /**
+     * The implementation's counters: the refcount and the mapcount of each page, the swap count of each slot, and for
+     * each storage block the number of pages with tags in it. Also lists the saved tags that have leaked.
+     */
     public Accounting accounting(Machine spec) {
         List<String> leakedTags = leakedTags();
         boolean hasDynamicTagStorage = spec.managed();
@@ -278,7 +294,11 @@ public final class Abstraction {
         return leakedTags;
     }
 
-    /** Copies into the specification's state the dirty bits that contpte has spread across a folio. */
+    /**
+     * Returns the specification's state with the extra dirty bits of the implementation. With contpte, a write to one
+     * page can make other PTEs of the folio dirty. The specification must adopt these bits, since later steps read
+     * them.
+     */
     public Machine adopted(Machine spec) {
         return addressSpaces.adopted(spec);
     }
@@ -286,8 +306,10 @@ public final class Abstraction {
     // ---- the fast comparison, which builds no Machine
 
     /**
-     * Fast path: whether the states match exactly. True implies that {@link #machine} and {@link #accounting} match
-     * too; false is inconclusive.
+     * Whether the two states are equal, tested without building a {@code Machine}. If the result is false, they may
+     * still differ only in a tolerated way, so the caller must then compare {@link #machine} and {@link #accounting}.
+     *
+     * @param expectedCounts the counters that follow from the specification's state
      */
     public boolean matchesExactly(Machine spec, ReferenceCounts expectedCounts) {
         for (MmId id : spec.bounds().mmIds()) {
@@ -304,8 +326,9 @@ public final class Abstraction {
     }
 
     /**
-     * Compares only the state of dynamic tag storage. Leaks are checked too, because a block that holds data and tags
-     * at once is reported as a leak, and may be gone again before the next full comparison.
+     * A cheaper comparison, of dynamic tag storage only. It also looks for leaks, because the implementation reports a
+     * storage block that holds data and tags at once as a leak. That condition may have passed before the next full
+     * comparison.
      */
     public boolean matchesTagStorage(Machine spec, ReferenceCounts expectedCounts) {
         for (Pfn id : spec.bounds().pfns()) {
@@ -317,7 +340,10 @@ public final class Abstraction {
         return agreesOnBlocks(expectedCounts) && leakedTags().isEmpty();
     }
 
-    /** The specification's state with the tags that each allocated page really has. */
+    /**
+     * Returns the specification's state, except that each allocated page has its tags and tag flags from the
+     * implementation.
+     */
     public Machine withActualTags(Machine spec) {
         Machine updated = spec;
         for (Pfn head : spec.folios().keys()) {
@@ -358,6 +384,7 @@ public final class Abstraction {
             return false;
         }
         if (state != TagState.TAGGED) {
+            // The tags of an untagged page read as zero.
             return specified.tags().isZero();
         }
         view.packedTags(pfn, packedTags);
@@ -386,6 +413,7 @@ public final class Abstraction {
             }
         }
         for (int slot = 0; slot < bounds.slots(); slot++) {
+            // The users of a slot are the swap entries that refer to it.
             if (expectedCounts.users(slot) != view.users(slot)) {
                 return false;
             }
@@ -462,13 +490,18 @@ public final class Abstraction {
     }
 
     /**
-     * Whether an unmapped page may have tags that the specification has not restored yet. If the page is in the swap
-     * cache, its tags must be the saved tags of its slot. Otherwise the page must belong to a swap-in that has lost it
-     * from the swap cache, and so will drop it.
+     * Whether an unmapped page may have tags that the specification has not restored yet. There are two cases:
+     *
+     * <ul>
+     *   <li>The page is in the swap cache, and its tags are the saved tags of its slot.
+     *   <li>A swap fault holds the page, but the page has since left the swap cache. The fault will drop the page
+     *       without mapping it, so its tags do not matter.
+     * </ul>
      */
     private boolean mayHaveTagsEarly(Pfn id, Page page, Machine spec) {
         SlotId slot = spec.slotOf(swapCacheHolder(id, spec));
         if (slot == null) {
+            // A fault that bypasses the swap cache never had its page there, and will map it. So it does not count.
             return spec.mms()
                     .any(mm -> mm.call() instanceof Call.SwappingIn swapIn
                             && !swapIn.bypass()
@@ -478,8 +511,9 @@ public final class Abstraction {
     }
 
     /**
-     * Returns the page that holds the swap cache entry for this page's content. During a migration that is the source
-     * until the commit, and the destination afterwards. Without a migration, it is the page itself.
+     * Returns the page that is in the swap cache on behalf of this page. That is the page itself, unless it takes part
+     * in a migration. The source of a migration stays in the swap cache until the migration is <i>committed</i>, when
+     * the destination replaces it.
      */
     private static Pfn swapCacheHolder(Pfn id, Machine spec) {
         if (spec.folio(id).moved()) {
@@ -502,6 +536,7 @@ public final class Abstraction {
         if (state != TagState.TAGGED) {
             return new Page(data, Tags.zero(tags.length), state, exclusive, reserved);
         }
+        // Fills "tags", and uses packedTags as scratch space.
         view.tags(pfn, packedTags, tags);
         return new Page(data, Tags.of(tags), TagState.TAGGED, exclusive, reserved);
     }
