@@ -46,7 +46,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Turns a failing run into a {@link Counterexample} that a person can read. The usual stages are:
  *
  * <ol>
- *   <li>Shrink the machine, and then the steps, while the failure keeps its {@link FailureIdentity}.
+ *   <li>Shrink the machine, and then the steps, as long as the run still fails in the same way. A
+ *       {@link FailureIdentity} defines "the same way".
  *   <li>Run the same steps on the reference implementation. If that fails too, the bug is not in the design.
  *   <li>Search for further steps after which user space sees an effect; see {@link HarmSearch}.
  *   <li>Draft a description; see {@link DescriptionDraft}.
@@ -65,14 +66,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ul>
  *
  * <p>The <em>design</em> is the implementation under test, and a <em>preset</em> is a machine size with a set of
- * allowed operations. The <em>harm</em> of a failure is its effect on user space, such as lost tags. A counterexample's
- * {@link End} holds that harm, and the further steps that lead to it.
+ * allowed operations. A {@link Compare} says how strictly the design is compared with the specification, and a
+ * {@link Divergence} is the mismatch that makes a run fail. The <em>harm</em> of a failure is its effect on user space,
+ * such as lost tags. A counterexample's {@link End} holds that harm, and the further steps that lead to it.
  */
 public final class Hunt {
-    /** Maximum length of a preset's name in a file. */
+    /** Maximum length of a preset's name in a counterexample file. */
     private static final int MAX_PRESET_NAME = 60;
 
-    /** The id of a counterexample until its steps are known. */
+    /** A drafted description leaves the counterexample's root cause empty. */
+    private static final String NO_ROOT_CAUSE = "";
+
+    /** The id of a counterexample until {@code namedBySteps()} derives an id from its steps, or it gets a bug's id. */
     private static final String UNNAMED = "unnamed";
 
     /** Minimum step budget for finding a user-visible effect: one or two seconds. */
@@ -87,7 +92,7 @@ public final class Hunt {
     private final long seed;
     private final Stop stop;
 
-    /** Creates a cancellable search. Cancellation also ends shrinking. */
+    /** The {@code seed} drives the random searches. The {@code stop} signal cancels both searching and shrinking. */
     public Hunt(long seed, Stop stop) {
         this.seed = seed;
         this.stop = stop;
@@ -118,9 +123,10 @@ public final class Hunt {
         FailureIdentity identity = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
         MinimisedRun minimised = minimise(preset.bounds(), bug.design(), compare, found.ops(), identity, stop);
         Counterexample draft =
-                counterexample(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
-        Counterexample described =
-                withHarmAndDescription(draft, bug.design(), preset, Math.max(MIN_STEPS_FOR_HARM, steps));
+                draftOf(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
+        // The search for harm may take as many steps as the search for the bug has taken.
+        long stepsForHarm = Math.max(MIN_STEPS_FOR_HARM, steps);
+        Counterexample described = withHarmAndDescription(draft, bug.design(), preset, stepsForHarm);
         return new Detected(bug, steps, namedAfter(bug, described), found.ops());
     }
 
@@ -134,8 +140,10 @@ public final class Hunt {
      */
     public static Counterexample shortest(
             Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
+        // This throws if the reference implementation fails the same steps.
         ReferenceBug.ruleOut(preset.bounds(), design, ops);
-        // These are the properties that the simplified run must still violate.
+        // The simplified run must still violate the seeded bug's property. That cannot be asked of a bug that is
+        // compared by results alone, because that comparison checks no properties.
         List<String> mustBreak = bug != null && bug.compare() != Compare.RESULTS ? bug.mustBreak() : List.of();
         Counterexample draft = fromExhaustiveTrace(design, compare, preset, ops, mustBreak);
         return bug == null ? draft.namedBySteps() : namedAfter(bug, draft);
@@ -147,14 +155,15 @@ public final class Hunt {
         Run run;
         Minimal minimal;
         if (compare == Compare.PROGRESS) {
-            // The search reports a state that cannot make progress. An earlier state may already be stuck, so a shorter
-            // failing run may exist.
+            // In this mode the search reports a deadlocked state. An earlier state may already be deadlocked, so the
+            // trace need not be the shortest, and is shrunk.
             Run stalled = Run.of(preset.bounds(), design, compare, ops);
             FailureIdentity identity = FailureIdentity.of(requireFailure(stalled.divergence(), design));
-            MinimisedRun shrunk = minimiseWithin(preset, design, compare, stalled.ops(), identity, Integer.MAX_VALUE);
+            MinimisedRun shrunk = minimiseWithinPreset(preset, design, compare, stalled.ops(), identity, /* maxSteps= */ Integer.MAX_VALUE);
             run = shrunk.run();
             minimal = lengthClaim(shrunk, ops.size());
         } else {
+            // plain() simplifies the steps and keeps their number, so the run remains a shortest one.
             run = plain(preset, design, compare, ops, mustBreak);
             minimal = new Minimal(ops.size(), /* from= */ null, Minimal.Claim.SHORTEST);
         }
@@ -168,7 +177,7 @@ public final class Hunt {
                 minimal,
                 "exhaustive search");
         End end = End.of(draft, design);
-        return draft.withEnd(end).withDescription(DescriptionDraft.of(draft.steps(), end), "");
+        return draft.withEnd(end).withDescription(DescriptionDraft.of(draft.steps(), end), NO_ROOT_CAUSE);
     }
 
     /**
@@ -180,9 +189,10 @@ public final class Hunt {
     public static Run plain(Preset preset, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
         Run found = Run.of(preset.bounds(), design, compare, ops);
         boolean tookAllSteps = found.ops().size() == ops.size();
+        // A replay that fails too early has not repeated the failure, and counts as no failure.
         Divergence divergence = requireFailure(tookAllSteps ? found.divergence() : null, design);
         FailureIdentity identity = FailureIdentity.of(divergence).breaking(mustBreak);
-        MinimisedRun simplified = minimiseWithin(preset, design, compare, ops, identity, ops.size());
+        MinimisedRun simplified = minimiseWithinPreset(preset, design, compare, ops, identity, ops.size());
         // The exhaustive search has shown that no shorter run has the wanted failure. So a simplified run of another
         // length is discarded.
         return simplified.ops().size() == ops.size() ? simplified.run() : found;
@@ -196,12 +206,13 @@ public final class Hunt {
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
     public Counterexample design(Design design, Compare compare, RandomSearch.Found found) {
-        return shrunkAndDescribed(design, compare, found, op -> true).withSource("seed " + seed);
+        return shrunkAndDescribed(design, compare, found, /* allowed= */ op -> true).withSource("seed " + seed);
     }
 
     /**
-     * Like {@link #design}, for a failure in a run of this schedule. If the shrunk run is long, searches for a shorter
-     * failure with the same identity, shrinks that failure too, and returns the shorter of the two counterexamples.
+     * Like {@link #design}, for a failure of the random search that {@code schedule} has planned. If the shrunk run is
+     * long, searches for a shorter failure with the same identity, shrinks that failure too, and returns the shorter of
+     * the two counterexamples.
      *
      * @param wanted selects the failures that may be reported
      * @throws ReferenceBug if the reference implementation fails the same steps
@@ -213,14 +224,11 @@ public final class Hunt {
         if (first.steps().size() <= READABLE_STEPS) {
             return first;
         }
-        progress.at("searching for a failure of fewer than " + first.steps().size() + " steps", 0, 0);
+        progress.at("searching for a failure of fewer than " + first.steps().size() + " steps", /* steps= */ 0, /* max= */ 0);
         FailureIdentity identity = FailureIdentity.of(found.divergence());
-        RandomSearch.Found shorter = ShorterFailure.search(
-                schedule,
-                seed,
-                found.ops().size(),
-                other -> identity.keeps(other.divergence()) && wanted.test(other),
-                Limit.ofSteps(STEPS_FOR_SHORTER_FAILURE / design.stepCost()).or(stop));
+        Predicate<RandomSearch.Found> isSameFailure = other -> identity.keeps(other.divergence()) && wanted.test(other);
+        Limit budget = Limit.ofSteps(STEPS_FOR_SHORTER_FAILURE / design.stepCost()).or(stop);
+        RandomSearch.Found shorter = ShorterFailure.search(schedule, seed, found.ops().size(), isSameFailure, budget);
         if (shorter == null) {
             return first;
         }
@@ -258,7 +266,7 @@ public final class Hunt {
         MinimisedRun minimised =
                 shrinker(design, compare, smaller, allowed, stop).minimise();
         ReferenceBug.ruleOut(bounds, design, minimised.ops());
-        Counterexample draft = counterexample(
+        Counterexample draft = draftOf(
                         UNNAMED, DesignField.of(design), preset, compare, minimised, "random search")
                 .withMinimal(lengthClaim(minimised, found.ops().size()))
                 .namedBySteps();
@@ -268,7 +276,10 @@ public final class Hunt {
         return withHarmAndDescription(draft, design, preset, searchesHarm ? MIN_STEPS_FOR_HARM : 0);
     }
 
-    /** The same failure on a machine that is no larger than it needs; the original if it cannot be reproduced there. */
+    /**
+     * Shrinks the machine on which the run fails. Returns {@code found} itself if the run is small already, or if the
+     * failure does not repeat on the smaller machine.
+     */
     private static RandomSearch.Found withSmallerSizes(
             Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed, Stop stop) {
         Bounds bounds = found.preset().bounds();
@@ -278,13 +289,15 @@ public final class Hunt {
         SizedRun smaller = shrinker(design, compare, found, allowed, stop).shrink();
         Run replay = Run.of(smaller.bounds(), design, compare, smaller.ops());
         Divergence divergence = replay.divergence();
-        // For a design that is a patch, a failure that also occurs without the patch is another bug.
+        // The design may be a patch to existing code. If the smaller run also fails without the patch, then shrinking
+        // has slipped to a bug for which the patch is not to blame.
         if (divergence == null || design.failsWithoutPatch(smaller.bounds(), compare, replay)) {
             return found;
         }
         return new RandomSearch.Found(found.preset().withBounds(smaller.bounds()), replay.ops(), divergence);
     }
 
+    /** Creates a shrinker. Its {@code shrink()} reduces the machine, and its {@code minimise()} reduces the steps. */
     private static SizeShrinker shrinker(
             Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed, Stop stop) {
         return new SizeShrinker(
@@ -311,23 +324,25 @@ public final class Hunt {
                 UNNAMED, DesignField.of(design), "by-hand", bounds, compare, run, minimal, "pagetwin show --serve");
         End end = End.of(draft, design);
         SeededBug seeded = bug == null ? null : SeededBugs.named(bug);
-        return draft.named(UNNAMED, seeded == null ? draft.title() : seeded.title())
+        String title = seeded == null ? draft.title() : seeded.title();
+        return draft.named(UNNAMED, title)
                 .namedBySteps()
                 .withBug(bug)
                 .withEnd(end)
-                .withDescription(DescriptionDraft.of(draft.steps(), end), "");
+                .withDescription(DescriptionDraft.of(draft.steps(), end), NO_ROOT_CAUSE);
     }
 
     /** Shrinks a counterexample until done or cancelled. Returns the same object if nothing changes. */
     public static Counterexample shrunk(Counterexample cex, Design design, Stop stop) {
-        // A file of an earlier version may not name all properties that its steps break now.
+        // Take the failure's identity from a replay and not from the file. An earlier version of the checker may have
+        // written the file, without all properties that its steps break now.
         Run replay = Run.of(cex.bounds(), design, cex.compare(), cex.ops());
         FailureIdentity identity = FailureIdentity.of(requireFailure(replay.divergence(), design));
         MinimisedRun minimised = minimise(cex.bounds(), design, cex.compare(), cex.ops(), identity, stop);
         if (minimised.ops().equals(cex.ops())) {
             return cex;
         }
-        // If the file was shrunk before, it keeps the length that it had at first.
+        // A counterexample records its length before shrinking. If it was shrunk before, keep that first length.
         Integer recordedLength = cex.minimal().from();
         int originalLength = recordedLength == null ? minimised.from() : recordedLength;
         return cex.withRun(minimised.run(), lengthClaim(minimised, originalLength));
@@ -340,10 +355,12 @@ public final class Hunt {
     public static Counterexample withRecomputedHarm(
             Counterexample changed, Counterexample before, Design design, Stop stop) {
         End old = before.end();
-        List<Op> ops = old == null
+        List<Op> oldStepsToHarm = old == null
                 ? List.of()
                 : old.steps().stream().map(Counterexample.Step::op).toList();
-        End end = End.of(changed, design, ops);
+        // This is null if the old steps no longer lead to any harm.
+        End end = End.of(changed, design, oldStepsToHarm);
+        // Preset.MORE lists all optional groups of operations, and the empty set disables none of them.
         Preset withAllOperations =
                 new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.MORE, Set.of());
         if (end != null) {
@@ -368,8 +385,9 @@ public final class Hunt {
     }
 
     /**
-     * The name of a preset in a counterexample file. A combination of features, such as {@code swap+fork}, keeps its
-     * name up to the first {@code @}. Any other name is put in kebab case.
+     * The name of a preset in a counterexample file. A preset that combines features, such as {@code swap+fork}, keeps
+     * its name without the suffixes that begin with {@code @}. Any other name, or a name that is too long, is put in
+     * kebab case and cut.
      */
     private static String presetName(Preset preset) {
         String withoutSuffixes = preset.name().replaceFirst("@.*", "");
@@ -378,7 +396,10 @@ public final class Hunt {
                 : withoutSuffixes;
     }
 
-    /** Shrinks the steps with any operations, on a machine of unchanged size. */
+    /**
+     * Shrinks the steps, and keeps the machine's size. The shrinker may substitute any operation. If the given steps do
+     * not fail again, this throws, because the design is then not deterministic.
+     */
     private static MinimisedRun minimise(
             Bounds bounds, Design design, Compare compare, List<Op> ops, FailureIdentity identity, Stop stop) {
         ShrinkBudget budget = ReplayCost.shrinking(bounds, ops.size()).or(stop);
@@ -390,9 +411,10 @@ public final class Hunt {
     }
 
     /** Shrinks using only the preset's operations, because the kernel that the preset models may lack the others. */
-    private static MinimisedRun minimiseWithin(
+    private static MinimisedRun minimiseWithinPreset(
             Preset preset, Design design, Compare compare, List<Op> ops, FailureIdentity identity, int maxSteps) {
-        // alphabet() lists the steps that the preset allows. letterOf() converts a step to the form used in that list.
+        // The alphabet of a preset is the list of all steps that it allows, and a letter is one entry of that list. A
+        // candidate of the shrinker is replayed without the steps that are not in the alphabet.
         Set<Op> enabled = new HashSet<>();
         preset.alphabet().forEach(enabled::addAll);
         Bounds bounds = preset.bounds();
@@ -413,7 +435,7 @@ public final class Hunt {
     }
 
     /** A counterexample of the shrunk run, still without harm and description. {@code source} says how it was found. */
-    private static Counterexample counterexample(
+    private static Counterexample draftOf(
             String id, String design, Preset preset, Compare compare, MinimisedRun minimised, String source) {
         Minimal minimal = lengthClaim(minimised, minimised.from());
         return Counterexample.found(
@@ -422,18 +444,21 @@ public final class Hunt {
 
     /** Searches for the harm, within a budget of {@code steps}, and drafts the description. */
     private Counterexample withHarmAndDescription(Counterexample draft, Design design, Preset preset, long steps) {
-        Counterexample harm =
+        Counterexample withHarm =
                 HarmSearch.withHarm(draft, design, preset, Limit.ofSteps(steps).or(stop));
-        return harm.withDescription(DescriptionDraft.of(harm.steps(), harm.end()), "");
+        return withHarm.withDescription(DescriptionDraft.of(withHarm.steps(), withHarm.end()), NO_ROOT_CAUSE);
     }
 
-    /** Records whether shrinking finished or ran out of budget. {@code from} is the length before shrinking. */
-    private static Minimal lengthClaim(MinimisedRun minimised, int from) {
+    /**
+     * Builds the counterexample's statement about its own length: either no single step can be dropped
+     * ({@code ONE_MINIMAL}), or shrinking ran out of budget ({@code UNFINISHED}).
+     */
+    private static Minimal lengthClaim(MinimisedRun minimised, int lengthBefore) {
         Minimal.Claim claim = minimised.exhausted() ? Minimal.Claim.UNFINISHED : Minimal.Claim.ONE_MINIMAL;
         int steps = minimised.ops().size();
         // A run can grow, because the shrinker may replace a rare call by several steps of munmap or exit. In that case
         // the original length is left out.
-        return new Minimal(steps, from < steps ? null : from, claim);
+        return new Minimal(steps, lengthBefore < steps ? null : lengthBefore, claim);
     }
 
     /**

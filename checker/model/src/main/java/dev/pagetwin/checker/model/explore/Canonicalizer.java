@@ -14,8 +14,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * it.
  *
  * <ol>
- *   <li>Address spaces are sorted by a hash of their contents, with all ids taken as 0. If hashes are equal, all orders
- *       are tried, and the smallest encoding wins.
+ *   <li>Address spaces are sorted by a hash of their contents, with all ids taken as 0. Address spaces with equal
+ *       hashes are tried in every sequence, and the smallest encoding wins.
  *   <li>Frames and slots are numbered in the order in which PTEs, calls in progress and the page cache first refer to
  *       them.
  *   <li>Next come the frames and slots that are linked to an already numbered frame or slot through the swap cache or a
@@ -24,17 +24,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       same encoding.
  * </ol>
  *
- * <p>With large folios, several swap devices or dynamic tag storage, a frame or slot cannot take just any number. Steps
- * 2 to 4 are then replaced by trying all {@link FolioPermutations}. Addresses and file offsets are never renumbered,
- * because ranges are walked in order.
+ * <p>With large folios, several swap devices or dynamic tag storage, a frame or slot cannot take just any number. For
+ * example, the frames of a folio must stay adjacent. Steps 2 to 4 are then replaced by trying each valid renumbering,
+ * as listed by {@link FolioPermutations}. Addresses and file offsets are never renumbered, because ranges are walked in
+ * order.
  *
  * <p>The state is not decoded. Its encoding has one <em>section</em> for each address space, frame and slot, and one
  * for the shmem file. {@link AnnotatedBits} copies a section, and replaces the ids in it. It also keeps a list of all
- * ids in the encoding. The ids of section {@code s} start at index {@code state.first(s)} of that list, and end just
- * before index {@code state.first(s + 1)}.
+ * places in the encoding that hold an id. Entry {@code i} of that list refers to the id {@code state.id(i)}, whose
+ * <em>kind</em> is {@code state.kind(i)}. The kinds are the array indexes {@code IdKinds.MM} (address space),
+ * {@code IdKinds.PAGE} (frame) and {@code IdKinds.SLOT}.
  *
- * <p>An <em>order</em> is an array that gives the old id for each new one. For example, {@code {1, 0}} swaps two
- * address spaces.
+ * <p>An <em>order</em> is here a permutation, not the size of a folio. It is an array that gives the old id for each
+ * new id. For example, {@code {1, 0}} swaps two address spaces.
  */
 final class Canonicalizer {
     private static final int NONE = -1;
@@ -42,20 +44,21 @@ final class Canonicalizer {
     /** The width of a tag or a data value in the encoding. */
     private static final int VALUE_BITS = 4;
 
-    /** The width of {@link HiddenState#dirtyLines}, the state of a tag storage frame's cache lines. */
+    /** The width of {@link HiddenState#dirtyLines}, which records the dirty CPU cache lines of a tag storage frame. */
     private static final int DIRTY_LINES_BITS = 2;
 
     private final Bounds bounds;
 
-    /** All orders of the address spaces. */
+    /** All permutations of the address spaces. */
     private final int[][] mmOrders;
 
     /** Whether frames and slots take their numbers from {@link #frameOrders} and {@link #slotOrders}. */
     private final boolean triesAllPermutations;
 
-    /** The valid orders of the frames, and below of the slots. Empty unless {@link #triesAllPermutations}. */
+    /** The valid orders of the frames. Empty unless {@link #triesAllPermutations}. */
     private final List<int[]> frameOrders;
 
+    /** The valid orders of the slots. Empty unless {@link #triesAllPermutations}. */
     private final List<int[]> slotOrders;
 
     /** The current numbering: {@code newIds[kind][oldId]}, for each of the {@link IdKinds}. */
@@ -70,7 +73,8 @@ final class Canonicalizer {
     /** Maps every id to 0, for comparisons that ignore ids. */
     private final int[][] zeroIds;
 
-    // The sections of the address spaces come first, so that an address space's id is also its section.
+    // The sections are numbered in this sequence: address spaces, frames, slots, and the file. So the id of an address
+    // space is also the number of its section.
     private final int firstFrameSection;
     private final int firstSlotSection;
     private final int fileSection;
@@ -79,7 +83,7 @@ final class Canonicalizer {
     private final long[] mmHashes;
 
     /** For each frame, its slot in the swap cache, or {@link #NONE}. */
-    private final int[] slotOf;
+    private final int[] slotOfFrame;
 
     /** For each frame, the frame that it migrates to or from, or {@link #NONE}. */
     private final int[] migrationPartnerOf;
@@ -123,7 +127,7 @@ final class Canonicalizer {
         this.firstSlotSection = firstFrameSection + bounds.pages();
         this.fileSection = firstSlotSection + bounds.slots();
         this.mmHashes = new long[bounds.mms()];
-        this.slotOf = new int[bounds.pages()];
+        this.slotOfFrame = new int[bounds.pages()];
         this.migrationPartnerOf = new int[bounds.pages()];
     }
 
@@ -168,13 +172,13 @@ final class Canonicalizer {
      * frame id there is its partner.
      */
     private void findSlotsAndPartners() {
-        Arrays.fill(slotOf, NONE);
+        Arrays.fill(slotOfFrame, NONE);
         Arrays.fill(migrationPartnerOf, NONE);
-        for (int pfn = 0; pfn < slotOf.length; pfn++) {
+        for (int pfn = 0; pfn < slotOfFrame.length; pfn++) {
             int section = firstFrameSection + pfn;
-            for (int i = state.first(section); i < state.first(section + 1); i++) {
+            for (int i = firstEntryOf(section); i < endOfEntriesOf(section); i++) {
                 if (state.kind(i) == IdKinds.SLOT) {
-                    slotOf[pfn] = state.id(i);
+                    slotOfFrame[pfn] = state.id(i);
                 } else if (state.kind(i) == IdKinds.PAGE) {
                     migrationPartnerOf[pfn] = state.id(i);
                     migrationPartnerOf[state.id(i)] = pfn;
@@ -183,6 +187,17 @@ final class Canonicalizer {
         }
     }
 
+    /** The index of a section's first entry in the list of ids. */
+    private int firstEntryOf(int section) {
+        return state.first(section);
+    }
+
+    /** The index just after a section's last entry in the list of ids. */
+    private int endOfEntriesOf(int section) {
+        return state.first(section + 1);
+    }
+
+    /** Fills in {@link #mmHashes}. */
     private void hashAddressSpaces() {
         for (int mm = 0; mm < mmHashes.length; mm++) {
             scratch.clear();
@@ -219,7 +234,7 @@ final class Canonicalizer {
     /** Encodes the state under the current numbering, and keeps the result if it is the smallest so far. */
     private void tryNumbering() {
         candidate.clear();
-        putSections(IdKinds.MM, 0);
+        putSections(IdKinds.MM, /* firstSection= */ 0);
         putSections(IdKinds.PAGE, firstFrameSection);
         putSections(IdKinds.SLOT, firstSlotSection);
         state.copy(fileSection, newIds, candidate);
@@ -233,6 +248,7 @@ final class Canonicalizer {
             }
         }
         boolean isFirstCandidate = best.words() == 0;
+        // before() compares lexicographically. The two buffers are swapped, which saves a copy.
         if (isFirstCandidate || candidate.before(best)) {
             Bits smaller = candidate;
             candidate = best;
@@ -240,31 +256,31 @@ final class Canonicalizer {
         }
     }
 
-    /** Appends the sections of one kind in their new order. */
-    private void putSections(int kind, int first) {
+    /** Appends the sections of one kind to the candidate, in their new order and with the new ids in them. */
+    private void putSections(int kind, int firstSection) {
         for (int id : oldIds[kind]) {
-            state.copy(first + id, newIds, candidate);
+            state.copy(firstSection + id, newIds, candidate);
         }
     }
 
     /** Appends what only the implementation has, such as the tags in free frames, in the new order. */
     private void putHiddenState(HiddenState hidden) {
         for (int frame : oldIds[IdKinds.PAGE]) {
-            putTags(hidden, frame, candidate);
+            putHiddenStateOfFrame(hidden, frame, candidate);
         }
         for (int slot : oldIds[IdKinds.SLOT]) {
-            putSlot(hidden, slot, candidate);
+            putHiddenStateOfSlot(hidden, slot, candidate);
         }
     }
 
-    private void putTags(HiddenState hidden, int frame, Bits out) {
+    private void putHiddenStateOfFrame(HiddenState hidden, int frame, Bits out) {
         for (int granule = 0; granule < bounds.granules(); granule++) {
             out.put(hidden.tag(frame, granule), VALUE_BITS);
         }
         out.put(hidden.dirtyLines(frame), DIRTY_LINES_BITS);
     }
 
-    private void putSlot(HiddenState hidden, int slot, Bits out) {
+    private void putHiddenStateOfSlot(HiddenState hidden, int slot, Bits out) {
         out.put(hidden.data(slot), VALUE_BITS);
         boolean hasSavedTags = hidden.kept(slot);
         out.put(hasSavedTags ? 1 : 0, 1);
@@ -281,26 +297,30 @@ final class Canonicalizer {
             Arrays.fill(newIds[kind], NONE);
             nextNewId[kind] = 0;
         }
-        // Step 2 of the class comment.
+        // Step 2 of the class comment: number what the address spaces and the page cache refer to.
         for (int mm : order) {
             numberIdsIn(mm);
         }
         numberIdsIn(fileSection);
-        // Step 3.
+        // Step 3: follow the links of the swap cache and of migrations.
         numberLinkedIds();
-        // Step 4.
-        while (nextNewId[IdKinds.PAGE] < newIds[IdKinds.PAGE].length) {
-            assignNumber(IdKinds.PAGE, smallestUnnumbered(IdKinds.PAGE));
+        // Step 4: number the remaining frames, and then the remaining slots, by their contents.
+        while (hasUnnumbered(IdKinds.PAGE)) {
+            assignNumber(IdKinds.PAGE, unnumberedWithSmallestHash(IdKinds.PAGE));
             numberLinkedIds();
         }
-        while (nextNewId[IdKinds.SLOT] < newIds[IdKinds.SLOT].length) {
-            assignNumber(IdKinds.SLOT, smallestUnnumbered(IdKinds.SLOT));
+        while (hasUnnumbered(IdKinds.SLOT)) {
+            assignNumber(IdKinds.SLOT, unnumberedWithSmallestHash(IdKinds.SLOT));
         }
+    }
+
+    private boolean hasUnnumbered(int kind) {
+        return nextNewId[kind] < newIds[kind].length;
     }
 
     /** Numbers the frames and slots that a section refers to, in their order there. */
     private void numberIdsIn(int section) {
-        for (int i = state.first(section); i < state.first(section + 1); i++) {
+        for (int i = firstEntryOf(section); i < endOfEntriesOf(section); i++) {
             if (state.kind(i) != IdKinds.MM) {
                 assignNumber(state.kind(i), state.id(i));
             }
@@ -331,17 +351,18 @@ final class Canonicalizer {
         }
     }
 
+    /** Numbers the frames that the swap cache holds for this slot. */
     private void numberFramesCachedAt(int slot) {
-        for (int pfn = 0; pfn < slotOf.length; pfn++) {
-            if (slotOf[pfn] == slot) {
+        for (int pfn = 0; pfn < slotOfFrame.length; pfn++) {
+            if (slotOfFrame[pfn] == slot) {
                 assignNumber(IdKinds.PAGE, pfn);
             }
         }
     }
 
     private void numberSlotAndPartnerOf(int frame) {
-        if (slotOf[frame] != NONE) {
-            assignNumber(IdKinds.SLOT, slotOf[frame]);
+        if (slotOfFrame[frame] != NONE) {
+            assignNumber(IdKinds.SLOT, slotOfFrame[frame]);
         }
         if (migrationPartnerOf[frame] != NONE) {
             assignNumber(IdKinds.PAGE, migrationPartnerOf[frame]);
@@ -349,7 +370,7 @@ final class Canonicalizer {
     }
 
     /** The unnumbered id with the smallest content hash. */
-    private int smallestUnnumbered(int kind) {
+    private int unnumberedWithSmallestHash(int kind) {
         int[] assigned = newIds[kind];
         boolean isOnlyOneLeft = nextNewId[kind] == assigned.length - 1;
         int smallest = NONE;
@@ -383,17 +404,17 @@ final class Canonicalizer {
         state.copy(firstFrameSection + id, zeroIds, scratch);
 
         if (hiddenState != null) {
-            putTags(hiddenState, id, scratch);
+            putHiddenStateOfFrame(hiddenState, id, scratch);
         }
         long hash = scratch.hash();
-        return slotOf[id] == NONE ? hash : 31 * hash + hashOfSlot(slotOf[id]);
+        return slotOfFrame[id] == NONE ? hash : 31 * hash + hashOfSlot(slotOfFrame[id]);
     }
 
     private long hashOfSlot(int id) {
         scratch.clear();
         state.copy(firstSlotSection + id, zeroIds, scratch);
         if (hiddenState != null) {
-            putSlot(hiddenState, id, scratch);
+            putHiddenStateOfSlot(hiddenState, id, scratch);
         }
         return scratch.hash();
     }

@@ -36,9 +36,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Expands states that pair the specification with an implementation. An encoded state holds its depth (if that is
- * limited), the specification's state and a snapshot of the implementation. Both sides agree in every loaded state, so
- * it suffices to compare them after each step.
+ * Computes the successors of a state for the exhaustive search of an implementation, and reports them to a
+ * {@link Sink}. Each state is a pair: the specification and the implementation are its two <em>sides</em>. An encoded
+ * state holds its depth (if that is limited), the specification's state and a snapshot of the implementation. Both
+ * sides agree in every loaded state, so it suffices to compare them after each step.
  *
  * <p>The implementation is a model {@link Kernel} running the <em>design</em> under test. An <em>action</em> is the
  * number of an operation in the {@link ActionTable}. {@link #expand} does this for a state:
@@ -49,7 +50,7 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  *   <li>It takes each allowed operation on both sides, compares them, and emits the successor.
  *   <li>It takes variants of the operation: with each allocation failing in turn, and with an access of another CPU
  *       racing at each PTE read and write (see {@link RacedSteps}).
- *   <li>It checks that the state can make progress, unless {@link Descent} has proven that.
+ *   <li>It checks that the state can make <em>progress</em>: its calls can finish, and its memory can be freed.
  * </ol>
  *
  * <p>A step is judged in two tiers. {@link QuickChecks} accepts nearly all steps cheaply. A step that it does not
@@ -58,7 +59,11 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  * allowed only in some modes of comparison.
  *
  * <p>The base class holds the <em>loaded state</em> (the state being expanded) in {@code machine} and {@code depth}.
- * Its field {@code variant} is the variant being taken, or null while the operation is taken unchanged.
+ * The base class's field {@code question} holds the settings of the search, and its field {@code variant} is the
+ * variant being taken, or null while the operation is taken unchanged.
+ *
+ * <p>A search may <em>trust</em> the specification: it skips the invariants, because the specification's own states are
+ * known to satisfy them. This is valid only while the design makes the same choices as the specification.
  *
  * <p>A <em>monitor</em> is a property of the hardware events of one step, such as PTE writes and TLB flushes. A value
  * named {@code monitorsMet} has one bit for each monitor whose precondition held, or is {@link QuickChecks#WRONG} if
@@ -106,8 +111,8 @@ final class PairExpander extends MachineExpander {
     /** Whether the kernel may have left the loaded state, and must be restored before the next step. */
     private boolean needsRestore;
 
-    /** Whether every step so far was an observation or left the loaded state unchanged. */
-    private boolean stuck;
+    /** Whether no step from the loaded state has changed anything so far. Operations that only observe do not count. */
+    private boolean isStuck;
 
     /** The number of allocations that the current action attempted when it was taken without a variant. */
     private int allocationsOfAction;
@@ -118,13 +123,19 @@ final class PairExpander extends MachineExpander {
      */
     private @Nullable Machine stateRefusedByQuickChecks;
 
-    /** The cache of {@link RacedSteps}, which lasts for the whole search. */
+    /**
+     * Lets {@link RacedSteps} skip work that it has done in another state. A key comes from
+     * {@link #describeLastChange}, and its value is a {@code monitorsMet}.
+     */
     private final Map<LongArrayList, Integer> monitorsOfSafeChanges = new HashMap<>();
 
     /** The design's part of the loaded state, for {@link #describeLastChange}. Set only if there are races. */
     private long[] designBefore = {};
 
-    /** @param storedIds the {@link IdKinds} that a design with declared symmetry stores, or null if it declares none */
+    /**
+     * @param storedIds the kinds of id (process, frame, slot) that the design keeps in its own state, where symmetry
+     *     reduction cannot renumber them; null if the design does not declare these kinds
+     */
     PairExpander(
             Question question,
             ActionTable actionTable,
@@ -141,7 +152,7 @@ final class PairExpander extends MachineExpander {
         this.allowsRefinement = question.compare().refines();
         this.impl = start.implementation();
         this.quick = new QuickChecks(impl);
-        // The search itself checks progress, once for each state.
+        // The checker never gets Compare.PROGRESS, because expand() checks progress itself, once for each state.
         this.checker = new StepChecker(impl, allowsRefinement ? Compare.REFINEMENT : Compare.STATE, oracleOfChecker);
         this.startSnapshot = kernel.snapshot();
         this.rejections = new int[actionTable.size()];
@@ -153,7 +164,7 @@ final class PairExpander extends MachineExpander {
 
     @Override
     public void initial(Sink sink) {
-        // The initial state is emitted like a successor, at depth + 1.
+        // A successor is emitted at depth + 1, so this puts the initial state at depth 0.
         depth = -1;
         kernel.restore(startSnapshot);
         emitIfCorrect(/* action= */ 0, startMachine, startSnapshot, sink);
@@ -162,6 +173,7 @@ final class PairExpander extends MachineExpander {
     @Override
     public void load(long[] from, int start, int length) {
         super.load(from, start, length);
+        // The base class has decoded the depth and the specification's state. The remaining words are the snapshot.
         int used = loadedWords();
         loadedSnapshot = Snapshot.unpacked(from, start + used, length - used);
         kernel.restore(loadedSnapshot);
@@ -173,7 +185,6 @@ final class PairExpander extends MachineExpander {
      */
     @Override
     public @Nullable String violation() {
-        // The specification's own states are known to satisfy the invariants; see stopTrustingSpecification().
         if (question.trustsSpecification()) {
             return null;
         }
@@ -203,8 +214,10 @@ final class PairExpander extends MachineExpander {
         if (hasRaces) {
             designBefore = kernel.designState().save();
         }
+        // The descent is a cheap proof of progress. It is shown each step, and looks for a step that leaves less work
+        // to do. If it finds such a step, the costly checkProgress() is not needed.
         descent.begin(machine, sink);
-        // This call also fills in the array of rejections.
+        // Stage 1 of the class comment. This call also fills in the array of rejections.
         boolean rejectsAlike = actionTable.rejectsAlike(quick, machine, rejections);
         if (!rejectsAlike || !kernel.isAt(loadedSnapshot)) {
             checkEachRejection(sink);
@@ -214,7 +227,7 @@ final class PairExpander extends MachineExpander {
         if (!alwaysChecksProgress && !isProgressProven) {
             checkProgress(sink);
         }
-        if (stuck) {
+        if (isStuck) {
             sink.count(CoverageCounters.STUCK);
         }
     }
@@ -222,10 +235,11 @@ final class PairExpander extends MachineExpander {
     /** Takes each action that the specification allows, and counts the rejections of the others. */
     private void takeEnabledActions(Sink sink) {
         needsRestore = false;
-        stuck = true;
+        isStuck = true;
         for (int action = 0; action < rejections.length; action++) {
             if (rejections[action] == QuickChecks.ENABLED) {
                 step(action, sink);
+                // This is null unless the action saves a page's tags while its allocations are made to fail.
                 SavesTags save = failingSave(action);
                 if (save != null) {
                     stepWithEachAllocationFailing(action, save, sink);
@@ -250,6 +264,7 @@ final class PairExpander extends MachineExpander {
         }
     }
 
+    /** Says why the implementation cannot make progress from the loaded state; null if it can. */
     @Override
     @Nullable
     Stall stall() {
@@ -272,6 +287,7 @@ final class PairExpander extends MachineExpander {
                 judgeInFull(action, sink);
             }
         }
+        // If the batch has failed but no single operation does, the design is not deterministic.
         if (!foundMismatch) {
             throw design.notRepeated();
         }
@@ -293,6 +309,7 @@ final class PairExpander extends MachineExpander {
         needsRestore = true;
         Op op = currentStep(action);
         Outcome spec = op.step(machine);
+        // Run the step on the implementation, and check its result and its hardware events.
         int monitorsMet = quick.step(actionTable.get(action), op, machine, spec.result());
         if (variant == null) {
             allocationsOfAction = impl.allocations();
@@ -300,12 +317,13 @@ final class PairExpander extends MachineExpander {
         // Races are not combined with other variants. They are tried only on the contpte blocks that the step has
         // written.
         Set<PteRace> races = hasRaces && variant == null ? impl.raceWindows().inWrittenBlocks() : Set.of();
+        // Describe the change now, before further steps overwrite its record. Null means that there are no races.
         LongArrayList change = races.isEmpty() ? null : describeLastChange();
         if (monitorsMet != QuickChecks.WRONG && emitIfBothAgree(action, spec, sink)) {
             countMonitors(monitorsMet, sink);
             descent.see(machine, action, spec.machine());
         } else {
-            stuck = false;
+            isStuck = false;
             boolean isAcceptedAsRefinement = judgeInFull(action, sink);
             if (!isAcceptedAsRefinement) {
                 return;
@@ -330,17 +348,17 @@ final class PairExpander extends MachineExpander {
             if (allocations < nth) {
                 break;
             }
-            // If the specification succeeds, it makes fewer than n allocations. Failing an extra allocation of the
-            // design would be a mismatch, unless refinement is allowed.
+            // If the specification still succeeds, it never reaches the nth allocation. The design does reach it and
+            // would fail, and only refinement allows the two results to differ.
             if (!allowsRefinement && succeedsInSpecification(failsFromNth)) {
                 break;
             }
-            // The action itself fails from the first allocation on, and has been taken already.
+            // For nth == 1, failsFromNth is the action's own operation, which the caller has taken already.
             if (nth > 1) {
                 variant = failsFromNth;
                 step(action, sink);
             }
-            // If the design stops allocating at the failure, failing only the nth is the same step again.
+            // The second variant differs from the first only if the design allocates again after the failure.
             if (allocations > nth) {
                 variant = save.withTagalloc(Op.Alloc.failsAt(nth));
                 step(action, sink);
@@ -396,13 +414,19 @@ final class PairExpander extends MachineExpander {
 
     // ---- successors
 
-    /** Emits the step's resulting state; returns false if the two sides differ, or the step breaks an invariant. */
+    /**
+     * Emits the state after a step that the implementation has just taken. Returns false if the two sides differ, or
+     * the step breaks an invariant.
+     *
+     * @param allowed the outcome of the step in the specification
+     */
     boolean emitIfBothAgree(int action, Outcome allowed, Sink sink) {
         if (!question.trustsSpecification() && breaksInvariant(action, allowed, sink)) {
             return false;
         }
         Machine spec = allowed.machine();
-        // adopted() returns spec itself, or a copy with the design's choices in it, or null if the design throws.
+        // Where the specification leaves a choice, follow the design. The result is spec itself if the design has
+        // chosen alike, a changed copy if it has chosen differently, and null if the design throws.
         Machine next = quick.adopted(spec);
         if (next == null) {
             return false;
@@ -420,10 +444,11 @@ final class PairExpander extends MachineExpander {
         boolean isUnchanged = !needsRestore && (next == machine || next.equals(machine));
         // Snapshots omit some of the kernel's counters, so those need a check of their own.
         if (isUnchanged && quick.hasCorrectCounters()) {
+            // The action leads back to the loaded state, so there is no successor to emit.
             sink.stays(action);
             return true;
         }
-        stuck = stuck && actionTable.onlyObserves(action);
+        isStuck = isStuck && actionTable.onlyObserves(action);
         return emitIfCorrect(action, next, after, sink);
     }
 
@@ -441,8 +466,8 @@ final class PairExpander extends MachineExpander {
 
     /**
      * Judges a step that the quick checks did not accept, with the full checker. If refinement allows the step, emits
-     * its successor and returns true. Otherwise reports the failure, if {@link Question#wanted} selects it, and returns
-     * false. If the two tiers contradict each other, the design is not deterministic.
+     * its successor and returns true. Otherwise returns false, and reports the failure unless the search asks only for
+     * other failures.
      */
     boolean judgeInFull(int action, Sink sink) {
         stopTrustingSpecification();
@@ -451,6 +476,7 @@ final class PairExpander extends MachineExpander {
         Op op = currentStep(action);
         Divergence divergence;
         if (allowsRefinement) {
+            // Judge the step from its record, without running it again. A divergence of null means no failure.
             JudgedStep refined = quick.judgeLastStep(checker, op, machine, depth + 1);
             divergence = refined.divergence();
             if (divergence == null) {
@@ -461,6 +487,7 @@ final class PairExpander extends MachineExpander {
             kernel.restore(loadedSnapshot);
             divergence = checker.step(op, machine, depth + 1).divergence();
         }
+        // The quick checks have refused the step. If it now passes, the design is not deterministic.
         if (divergence == null) {
             throw design.notRepeated();
         }
@@ -488,13 +515,14 @@ final class PairExpander extends MachineExpander {
     }
 
     /**
-     * Emits a state if both sides agree in it, and returns whether they do. A state in the cache has been compared
-     * before, so only the counters that snapshots omit are checked.
+     * Emits a state if both sides agree in it, and returns whether they do. The cache {@code checkedStates} maps the
+     * fingerprint of each state that was compared before to its {@link #canonicalKey}. For a cached state, only the
+     * kernel's counters are checked, because snapshots omit them.
      */
     private boolean emitIfCorrect(int action, Machine after, Snapshot state, Sink sink) {
-        int length = encode(after, state);
+        int length = encodePair(after, state);
 
-        fingerprint.of(successorWords, depthWords, length - depthWords);
+        fingerprintSuccessor(length);
         boolean isCached = checkedStates.has(fingerprint);
         // The initial state is not compared: its first step reports any mismatch.
         boolean isInitial = depth < 0;
@@ -509,7 +537,7 @@ final class PairExpander extends MachineExpander {
             Fingerprint stateKey = canonicalKey();
             checkedStates.add(fingerprint, stateKey.hi(), stateKey.lo());
         }
-        // The cache gives the two halves of the key that it has just found or added.
+        // hi() and lo() are the two halves of the key that the cache has just found or added.
         sink.next(action, checkedStates.hi(), checkedStates.lo(), successorWords, 0, length);
         return true;
     }
@@ -517,15 +545,16 @@ final class PairExpander extends MachineExpander {
     /** Whether the quick checks find the implementation in this state of the specification. */
     private boolean isCorrect(Machine after) {
         if (!allowsRefinement) {
+            // This is the strict comparison, with the implementation's checks of its own consistency.
             return quick.isConsistent(after);
         }
+        // The second form also checks the invariants.
         return question.trustsSpecification() ? quick.isExactlyIn(after) : quick.isExactlyInValidState(after);
     }
 
     /**
-     * Called when the design reaches a state that the specification alone would not. A search that <em>trusts</em> the
-     * specification skips the invariants, because the specification's own states satisfy them. That no longer holds, so
-     * the exception makes the search start again with the invariants on.
+     * Called when the design reaches a state that the specification alone would not. If the search has trusted the
+     * specification so far, the exception makes it start again with the invariants on.
      */
     private void stopTrustingSpecification() {
         if (question.trustsSpecification()) {
@@ -542,13 +571,21 @@ final class PairExpander extends MachineExpander {
             sink.count(CoverageCounters.DIFFERING);
         }
         Snapshot state = kernel.snapshot(loadedSnapshot);
-        int length = encode(refined.outcome().machine(), state);
-        fingerprint.of(successorWords, depthWords, length - depthWords);
+        int length = encodePair(refined.outcome().machine(), state);
+        fingerprintSuccessor(length);
         Fingerprint stateKey = canonicalKey();
         sink.next(action, stateKey.hi(), stateKey.lo(), successorWords, 0, length);
     }
 
-    /** The key by which the engine recognises the successor that was just encoded and fingerprinted. */
+    /** Sets {@code fingerprint} to the hash of the encoded successor. The leading depth is left out of the hash. */
+    private void fingerprintSuccessor(int length) {
+        fingerprint.of(successorWords, depthWords, length - depthWords);
+    }
+
+    /**
+     * The hash by which the search recognises the successor that was just encoded and fingerprinted. With symmetry
+     * reduction, states that differ only in their numbering get the same key. Without it, the canonicalizer is null.
+     */
     private Fingerprint canonicalKey() {
         if (canonicalizer == null) {
             return fingerprint;
@@ -559,7 +596,8 @@ final class PairExpander extends MachineExpander {
     }
 
     /** Encodes both halves of a successor into {@link #successorWords}, and returns the length of the encoding. */
-    private int encode(Machine after, Snapshot state) {
+    private int encodePair(Machine after, Snapshot state) {
+        // The base class writes the depth and the specification's state into its buffer, bits.
         encode(after);
         int machineWords = bits.words();
         int length = machineWords + state.packedWords();

@@ -27,12 +27,14 @@ import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
  * Decides what each run of a random search does. A run is one sequence of steps from boot, and depends only on the
- * design, the run's number and its seed. So {@code check}, its workers on a cluster and {@code LockstepContract} all
- * execute the same runs. Thread-safe.
+ * design, the run's number and its seed. So the command {@code check}, its workers on a cluster and the test base class
+ * {@code LockstepContract} all execute the same runs. The <em>design</em> is the implementation under test.
+ * Thread-safe.
  *
  * <p>A preset is a machine size with a set of allowed operations. A seeded bug is a known bug whose counterexample is
  * shipped with the checker. {@link #run} picks the first of these kinds of run that is due:
@@ -40,16 +42,17 @@ import java.util.stream.IntStream;
  * <ol>
  *   <li>A <em>replay</em> of a seeded bug's steps. All replays come first.
  *   <li>A {@link StressRun} on a machine of realistic size. One pass through all stress machines is a <em>lap</em>.
- *   <li>An {@link ExhaustiveRun}, which tries every case of one kind. Each is due once, early in the search.
+ *   <li>An {@link ExhaustiveRun}, which works through a fixed list of cases, such as all points at which a call can be
+ *       interrupted. Each exhaustive run is due once, early in the search.
  *   <li>A <em>short run</em> on a small machine. Most runs are of this kind.
  * </ol>
  *
  * <p>Some short runs are <em>mutants</em>, which vary the steps of an earlier short run. The {@link ShortRunPlanner}
  * plans the other short runs. Among these, a <em>fresh</em> run takes random steps from boot.
  *
- * <p>Each kind of run is chosen by an index that leaves out the kinds before it in the list. For example, if run 100
- * follows 60 replays and 4 stress runs, then its index among the remaining runs is 36. Every run ends by reading back
- * and freeing all memory.
+ * <p>{@link #run} goes down the list, and at each kind subtracts the earlier runs of that kind from the run's number.
+ * For example, if run 100 follows 60 replays and 4 stress runs, then 36 remains. That number decides whether an
+ * exhaustive run is due. Every run ends by reading back and freeing all memory.
  *
  * <p>The mix depends on the design. Some designs consist only of hooks, which the reference implementation's core mm
  * (generic memory management) code calls. Other designs change core mm itself, and need more testing.
@@ -61,13 +64,13 @@ public final class RunSchedule {
     /** One in so many mutants may use every operation, whatever the preset of its parent allows. */
     private static final int WIDENED_ONE_IN = 2;
 
-    /** The step limit of a short run, on top of the steps that it is given to begin with. */
+    /** The step limit of a short run. A run that begins with given steps, such as a replay, gets this many more. */
     static final int MAX_SHORT_STEPS = 600;
 
     /** The step limit of a stress run or an exhaustive run. */
     private static final int MAX_STRESS_STEPS = 48_000;
 
-    /** In the search for a {@link ShorterFailure}, one in so many runs is a stress run. */
+    /** A retry is a run of the search for a {@link ShorterFailure}. One in so many retries is a stress run. */
     private static final int RETRIES_PER_STRESS_RUN = 8;
 
     /** The exhaustive runs are spread evenly over this many runs, not counting replays and stress runs. */
@@ -99,11 +102,15 @@ public final class RunSchedule {
     private final Design design;
     private final Compare compare;
 
-    /** One start for each seeded bug that applies to the design. */
+    /** The preset and the steps of each seeded bug that applies to the design. */
     private final List<RunStart> replayStarts;
 
     private final ShortRunPlanner shortRunPlanner;
+
+    /** Picks the CPU model of a run, such as whether the hardware sets the dirty bit. */
     private final CpuChooser cpuChooser;
+
+    /** Knows when a stress run is due, and on which machine. */
     private final StressLaps stressLaps;
 
     private final List<ExhaustiveRun> exhaustiveRuns;
@@ -118,7 +125,7 @@ public final class RunSchedule {
      */
     static RunSchedule ofExactly(Design design, Compare compare, Preset preset) {
         return new RunSchedule(
-                design, compare, List.of(preset), List.of(), /* usesPresetsAsGiven= */ true, /* isFullSearch= */ false);
+                design, compare, List.of(preset), /* bugRuns= */ List.of(), /* usesPresetsAsGiven= */ true, /* isFullSearch= */ false);
     }
 
     /** Plans a full search, but takes only the presets and seeded bugs whose preset is relevant to the design. */
@@ -165,6 +172,7 @@ public final class RunSchedule {
             List<SeededBugRun> bugRuns,
             boolean usesPresetsAsGiven,
             boolean isFullSearch) {
+        // The variants of a preset differ in their numbers of tag values and granules.
         Function<Preset, List<Preset>> variants =
                 preset -> usesPresetsAsGiven ? List.of(preset) : DesignPresets.forRandomRuns(preset, design);
         this.cpuChooser = new CpuChooser(design, /* varies= */ !usesPresetsAsGiven);
@@ -173,7 +181,7 @@ public final class RunSchedule {
         this.design = design;
         this.compare = compare;
         List<RunStart> freshStarts = DesignPresets.applying(presets, design).stream()
-                .map(preset -> new RunStart(preset, List.of(), variants.apply(preset)))
+                .map(preset -> new RunStart(preset, /* ops= */ List.of(), variants.apply(preset)))
                 .toList();
         this.replayStarts = RunStart.ofSeededBugs(design, bugRuns, variants);
         this.shortRunPlanner =
@@ -184,7 +192,7 @@ public final class RunSchedule {
 
     /** A schedule for the same design, without seeded bugs' runs and stress runs. */
     public RunSchedule onlyFromBootIn(List<Preset> presets) {
-        return new RunSchedule(design, compare, presets, List.of());
+        return new RunSchedule(design, compare, presets, /* bugRuns= */ List.of());
     }
 
     public Design design() {
@@ -215,6 +223,8 @@ public final class RunSchedule {
             return replay(replayStarts.get((int) number));
         }
         long afterReplays = number - replays();
+        // runsAmong(n) counts the stress runs among the first n runs after the replays. If that count rises when this
+        // run is included, then this run is a stress run.
         long stressRuns = stressLaps.runsAmong(afterReplays);
         boolean isStressRunDue = stressLaps.runsAmong(afterReplays + 1) > stressRuns;
         if (isStressRunDue) {
@@ -231,14 +241,13 @@ public final class RunSchedule {
             return shortRunPlanner.plan(shortRuns, seed);
         }
         long mutantsBefore = shortRuns / MUTATED_ONE_IN;
-        return ShortRunPlanner.isLastOfEvery(MUTATED_ONE_IN, shortRuns)
-                ? mutant(number, seed)
-                : shortRunPlanner.plan(shortRuns - mutantsBefore, seed);
+        boolean isMutantDue = ShortRunPlanner.isLastOfEvery(MUTATED_ONE_IN, shortRuns);
+        return isMutantDue ? mutant(number, seed) : shortRunPlanner.plan(shortRuns - mutantsBefore, seed);
     }
 
     /**
-     * Plans a short run that is neither a mutant nor an {@link ActivityRun}. {@code index} counts only short runs of
-     * this kind.
+     * Plans a short run that draws single steps. So it is neither a mutant nor an {@link ActivityRun}, which draws
+     * whole activities such as a swap-out. {@code index} counts only short runs of this kind.
      */
     public PlannedRun shortRun(long index, long seed) {
         return shortRunPlanner.planSingleSteps(index, seed);
@@ -246,9 +255,9 @@ public final class RunSchedule {
 
     /** The run with this number in the search for a {@link ShorterFailure}: only random runs, and many stress runs. */
     PlannedRun retry(long number, long seed) {
-        return stressLaps.runsPerLap() > 0 && number % RETRIES_PER_STRESS_RUN == 0
-                ? stressRun(number / RETRIES_PER_STRESS_RUN, seed)
-                : shortRunPlanner.plan(number - number / RETRIES_PER_STRESS_RUN, seed);
+        boolean isStressRunDue = hasStressRuns() && number % RETRIES_PER_STRESS_RUN == 0;
+        long stressTurn = number / RETRIES_PER_STRESS_RUN;
+        return isStressRunDue ? stressRun(stressTurn, seed) : shortRunPlanner.plan(number - stressTurn, seed);
     }
 
     /**
@@ -260,15 +269,26 @@ public final class RunSchedule {
         return Math.min(total, nonStressRuns * total / span);
     }
 
-    private PlannedRun exhaustiveRun(long number) {
-        ExhaustiveRun cases = exhaustiveRuns.get((int) (number * PRIME_STRIDE % exhaustiveRuns.size()));
+    /** A search has stress runs unless the user has named its presets. */
+    private boolean hasStressRuns() {
+        return stressLaps.runsPerLap() > 0;
+    }
+
+    /** Plans the exhaustive run that follows {@code turn} other exhaustive runs. */
+    private PlannedRun exhaustiveRun(long turn) {
+        int index = (int) (turn * PRIME_STRIDE % exhaustiveRuns.size());
+        ExhaustiveRun cases = exhaustiveRuns.get(index);
         return new PlannedRun(
                 PlannedRun.Origin.EXHAUSTIVE, design, compare, cases.preset(), MAX_STRESS_STEPS, cases::run);
     }
 
-    /** Plans the replay of a seeded bug's steps. A design that uses trylocks takes them twice. */
+    /**
+     * Plans the replay of a seeded bug's steps. If the design uses trylocks, the steps are replayed a second time with
+     * busy locks.
+     */
     private PlannedRun replay(RunStart start) {
-        int maxSteps = (design.triesLocks() ? 2 : 1) * (start.ops.size() + MAX_SHORT_STEPS);
+        int passes = design.triesLocks() ? 2 : 1;
+        int maxSteps = passes * (start.ops.size() + MAX_SHORT_STEPS);
         return new PlannedRun(PlannedRun.Origin.REPLAY, design, compare, start.preset, maxSteps, run -> {
             start.ops.forEach(run::take);
             if (design.triesLocks()) {
@@ -280,16 +300,21 @@ public final class RunSchedule {
 
     /**
      * Frees everything but the first process, and takes the steps again while the first trylock of each step fails.
-     * Steps that save tags are spared: a save that fails would leave the later steps nothing to test.
+     *
      */
     private static void replayWithBusyLocks(LiveRun run, List<Op> ops) {
         MmId first = MmId.of(0);
         MmId survivor = run.machine().alive(first) ? first : null;
+        // The steps begin in process 0, so the cleanup must keep that process if it is still alive.
         Cleanup.of(run).appendKeeping(survivor);
         run.withRaces((op, before) -> withFirstTrylockFailing(op));
         ops.forEach(run::takeIfEnabled);
     }
 
+    /**
+     * Leaves two kinds of step unchanged. A step that has a race already keeps that race. A step that saves tags must
+     * succeed, because the later steps would otherwise have nothing to test.
+     */
     private static Op withFirstTrylockFailing(Op op) {
         return op instanceof Raced || op instanceof SavesTags ? op : new Raced(op, new LockRace(1));
     }
@@ -299,29 +324,35 @@ public final class RunSchedule {
      * the mutant first repeats that run to learn its steps.
      */
     private PlannedRun mutant(long number, long seed) {
-        // The run's steps are drawn from the seed. These choices use its complement, to be independent of the steps.
+        // The mutant's steps are drawn from the seed. Its parent is drawn from ~seed, so that the two are independent.
         RandomNumbers choices = RandomNumbers.of(~seed);
         while (true) {
+            // Draw one of the runs between the replays and this run.
             long earlier = choices.nextLong(replays(), number);
-            // Runs have consecutive seeds. A run of another kind cannot be mutated, and the loop then draws again.
+            // Runs have consecutive seeds.
             long earlierSeed = seed - (number - earlier);
             PlannedRun parent = run(earlier, earlierSeed);
+            // Only a run with a ShortScript can be mutated. For any other run, the loop draws again.
             if (parent.script() instanceof ShortScript script) {
                 return mutantOf(parent, script, choices.oneIn(WIDENED_ONE_IN), seed);
             }
         }
     }
 
-    /** Plans a run that varies the parent's steps. If {@code widens}, it may use every operation. */
+    /**
+     * Plans a run that varies the parent's steps. If {@code widens} is set and the machine is small, the run may use
+     * every operation.
+     */
     private PlannedRun mutantOf(PlannedRun parent, ShortScript parentScript, boolean widens, long seed) {
         Preset preset = widens && !ModelSize.isLarge(parent.preset().bounds())
                 ? DesignPresets.widened(parent.preset())
                 : parent.preset();
-        ShortScript script = new ShortScript(
-                () -> new Generator(preset),
-                () -> parentScript.repeatOn(new LiveRun(parent.boot(Observer.NONE)).limitedTo(parent.maxSteps())),
-                seed,
-                shortRunPlanner.testsRejections());
+        Supplier<List<Op>> stepsOfParent = () -> {
+            LiveRun repetition = new LiveRun(parent.boot(Observer.NONE)).limitedTo(parent.maxSteps());
+            return parentScript.repeatOn(repetition);
+        };
+        ShortScript script =
+                new ShortScript(() -> new Generator(preset), stepsOfParent, seed, shortRunPlanner.testsRejections());
         return new PlannedRun(
                 PlannedRun.Origin.MUTATED, design, compare, preset, parent.maxSteps() + MAX_SHORT_STEPS, script);
     }
@@ -342,15 +373,18 @@ public final class RunSchedule {
     /** Plans the stress run that follows {@code turn} other stress runs. */
     private PlannedRun stressRun(long turn, long seed) {
         StressSize size = stressLaps.sizeOfRun(turn);
-        // The first lap keeps the preset's own CPU model, which is the strictest.
+        // The first lap keeps the preset's own CPU model, which is the strictest. Later laps draw a model from ~seed,
+        // so that the choice is independent of the steps.
         Preset preset = turn < stressLaps.runsPerLap()
                 ? size.preset()
                 : cpuChooser.onRandomCpu(size.preset(), RandomNumbers.of(~seed));
+        // The run uses the design's own settings for when tags are saved and zeroed.
+        Preset fittedToDesign = DesignPresets.fitting(preset, design);
         return new PlannedRun(
                 PlannedRun.Origin.STRESS,
                 design,
                 compare,
-                DesignPresets.fitting(preset, design),
+                fittedToDesign,
                 MAX_STRESS_STEPS,
                 run -> new StressRun(size, run, RandomNumbers.of(seed)).run());
     }
@@ -367,6 +401,7 @@ public final class RunSchedule {
 
     /** The part of the default budget that is not for exhaustive runs. */
     private long randomSteps() {
+        // stepCost() is the time of a step, relative to the reference implementation.
         boolean isWrittenInC = design.stepCost() > 1;
         if (isWrittenInC) {
             return STEPS_FOR_C;
@@ -386,8 +421,7 @@ public final class RunSchedule {
 
     /** Says, for the report, which stress machines a search of so many runs has tested. */
     public String describeStressRuns(long runs) {
-        // A search has no stress runs only if the user has named its presets.
-        if (stressLaps.runsPerLap() == 0) {
+        if (!hasStressRuns()) {
             return "none, since presets were named";
         }
         long stressRuns = stressLaps.runsAmong(Math.max(0, runs - replays()));
@@ -412,7 +446,7 @@ public final class RunSchedule {
                     + " on a clean folio");
         }
         if (parts.isEmpty()) {
-            return stressLaps.runsPerLap() == 0 ? "nothing, since presets were named" : "nothing";
+            return !hasStressRuns() ? "nothing, since presets were named" : "nothing";
         }
         return String.join("; ", parts);
     }
@@ -429,7 +463,7 @@ public final class RunSchedule {
 
     /** Says what a search of so many runs leaves out of a default search, and why. Empty if nothing. */
     public List<String> leftOut(long runs) {
-        if (stressLaps.runsPerLap() == 0) {
+        if (!hasStressRuns()) {
             return List.of("other presets and real sizes, since presets were named");
         }
         boolean isFirstLapDone = stressLaps.runsAmong(Math.max(0, runs - replays())) >= stressLaps.runsPerLap();

@@ -35,25 +35,29 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The outcome of {@code pagetwin check}, which replays the committed counterexamples and then runs random tests. This
- * record derives the verdict and lists what was not covered. {@link CheckText} and {@link CheckJson} format it.
+ * The outcome of {@code pagetwin check}, which replays the counterexamples that are shipped with the checker, and then
+ * runs random tests. This record derives the verdict and lists what was not covered. {@link CheckText} and
+ * {@link CheckJson} format it.
  *
  * <p>A <em>preset</em> is a machine size with a set of enabled operations. A <em>core</em> is a cut-down specification
- * of one subsystem, small enough to be searched exhaustively. A <em>property</em> is an invariant or a hardware
- * monitor. A property is only tested where its precondition holds, so the report also counts how often each
- * precondition held.
+ * of one subsystem, small enough to be searched exhaustively. A <em>property</em> is an invariant of states, or a
+ * <em>monitor</em>, which is a rule for the hardware events of a step. A property is only tested where its precondition
+ * holds, so the report also counts how often each precondition held.
  *
- * <p>{@code replayed.onTarget()} is true if the user has chosen a design to check. Otherwise the check is of the
- * reference implementation, and each counterexample must reproduce its own seeded bug.
+ * <p>A check tests either a <em>design</em> that the user has chosen, or the reference implementation. A chosen design
+ * must pass the steps of every counterexample. In a check of the reference, each counterexample instead runs on its own
+ * seeded (deliberately planted) bug, and must fail. A <em>gap</em> is something that the check should have covered and
+ * did not.
  *
- * @param design the name of the design that was checked
+ * @param design the name of the implementation that was checked
  * @param limit the budget, in words
  * @param replayed the results of the replayed counterexamples
- * @param realSizes a line on the stress runs, which use machines of realistic size
- * @param exhausted a line on the races of which every interleaving was tried
- * @param suite a line on the further tests of the reference implementation; null if they did not run
+ * @param realSizes the report's line of text about the stress runs, which use machines of realistic size
+ * @param exhausted the report's line of text about the cases that were tested exhaustively
+ * @param suite the report's line of text about the further tests of the reference implementation; null if they did not
+ *     run
  * @param core the searches of the cores
- * @param presets the steps and runs in each preset
+ * @param presets one row for each preset, with its numbers of steps and runs
  * @param divergence the failure that has ended the search, or null
  * @param nanos the elapsed time
  * @param untested further gaps in coverage, such as changed lines of a patch that never ran
@@ -80,10 +84,10 @@ public record CheckReport(
     /** A cache for {@link #operationsOf}, which a running search calls often. */
     private static final Map<String, List<String>> OPERATIONS_BY_PRESET = new ConcurrentHashMap<>();
 
-    /** A shrunk failure and its file name. */
+    /** A failure of the random tests: its preset, its shrunk counterexample, and the file that holds the latter. */
     public record Failure(String preset, String file, Counterexample counterexample) {}
 
-    /** The verdict before any baseline is applied. */
+    /** The verdict, without regard to any baseline (the user's list of expected results). */
     public Verdict verdict() {
         return ModelVerdicts.judge(overallEvidence()).verdict();
     }
@@ -96,15 +100,26 @@ public record CheckReport(
         if (hasFailed()) {
             return new Diverged(design, describeFailure());
         }
+        // This is null if the searches of all cores have passed.
         CoreSearch unpassed = core.unpassed();
         return unpassed == null ? coverageGaps() : unpassed;
     }
 
     private boolean hasFailed() {
-        return divergence != null || !replayed.findings().isEmpty();
+        return divergence != null || hasFailedReplays();
     }
 
-    /** The number of presets in which a step ran. */
+    /** A finding describes a replayed counterexample that did not give the expected result. */
+    private boolean hasFailedReplays() {
+        return !replayed.findings().isEmpty();
+    }
+
+    /** Whether the check tests a design that the user has chosen, and not the reference implementation. */
+    private boolean checksChosenDesign() {
+        return replayed.onTarget();
+    }
+
+    /** The number of presets that had at least one run, without the machines of the stress runs. */
     long presetsRun() {
         return presets.stream().filter(row -> row.runs() > 0 && !row.isStress()).count();
     }
@@ -125,6 +140,7 @@ public record CheckReport(
     }
 
     private String passMessage() {
+        // Scope.SAMPLE is the caveat that another seed may find more.
         return Phrases.count(coverage.steps(), "random step") + " agree " + Scope.SAMPLE;
     }
 
@@ -136,7 +152,10 @@ public record CheckReport(
                 .sum();
     }
 
-    /** Each part of the check and what it has covered, for --verbose, JSON and HTML. */
+    /**
+     * Maps the label of each part of the check to a line about what it has covered, for --verbose, JSON and HTML. After
+     * a failure of the random tests, only the replays are listed.
+     */
     public Map<String, String> inventory() {
         Map<String, String> parts = new LinkedHashMap<>();
         parts.put("replayed", replayed.countsAndReasons());
@@ -154,9 +173,10 @@ public record CheckReport(
         if (!core.summary().isEmpty()) {
             parts.put("the cores", core.summary());
         }
-        if (!neverPossible().isEmpty()) {
+        List<String> perhapsRuledOut = neverPossible();
+        if (!perhapsRuledOut.isEmpty()) {
             parts.put(
-                    "never ran", String.join(", ", neverPossible()) + "; the design or its presets may rule these out");
+                    "never ran", String.join(", ", perhapsRuledOut) + "; the design or its presets may rule these out");
         }
         return parts;
     }
@@ -165,11 +185,11 @@ public record CheckReport(
         List<String> reasons = new ArrayList<>();
         if (divergence != null) {
             Counterexample cex = divergence.counterexample();
-            String where = (replayed.onTarget() ? design : cex.design()) + " in " + divergence.preset();
+            String where = (checksChosenDesign() ? design : cex.design()) + " in " + divergence.preset();
             reasons.add(where + " " + cex.divergence().brief() + " in "
                     + Phrases.count(cex.steps().size(), "step") + "; see " + divergence.file());
         }
-        if (!replayed.findings().isEmpty()) {
+        if (hasFailedReplays()) {
             reasons.add(describeFailedReplays());
         }
 
@@ -181,13 +201,13 @@ public record CheckReport(
 
     private String describeFailedReplays() {
         int count = replayed.findings().size();
-        if (replayed.onTarget()) {
+        if (checksChosenDesign()) {
             return design + " fails " + Phrases.count(count, "replayed counterexample");
         }
         return Phrases.count(count, "counterexample") + (count == 1 ? " does not reproduce" : " do not reproduce");
     }
 
-    /** The reasons why a check without a failure is no pass. The list is empty for a pass. */
+    /** The gaps that keep a check without a failure from passing. The result holds no reason if the check passes. */
     private Gaps coverageGaps() {
         if (interrupted) {
             return new Gaps(
@@ -207,19 +227,23 @@ public record CheckReport(
     }
 
     /**
-     * What the check had to reach and did not. This covers enabled operations and the design's {@code @Sometimes}
-     * conditions. For the reference implementation it also covers the preconditions of properties, provided that all
-     * presets have run.
+     * Lists what the check had to reach and did not:
+     *
+     * <ul>
+     *   <li>the enabled operations that never ran;
+     *   <li>the properties whose precondition never held, but only in a check of the reference in all presets;
+     *   <li>the design's {@code @Sometimes} conditions that never held. Each must hold in at least one state.
+     * </ul>
      */
     public List<String> neverReached() {
-        List<String> never = new ArrayList<>(neverReached(presets, coverage, replayed.onTarget()));
+        List<String> never = new ArrayList<>(neverReached(presets, coverage, checksChosenDesign()));
         coverage.conditionsNeverMet().forEach(name -> never.add("@Sometimes " + name));
 
         return never;
     }
 
     /**
-     * Like {@link #neverReached()} without the conditions, for a search that is still running.
+     * Like {@link #neverReached()} without the {@code @Sometimes} conditions, for a search that is still running.
      *
      * @param ofDesign whether a chosen design is checked, whose choices may make some operations unreachable
      */
@@ -253,11 +277,15 @@ public record CheckReport(
                 .toList();
     }
 
-    /** Keeps the operations that any correct design must reach in these presets, whatever it chooses to do. */
+    /**
+     * Filters a list of operations down to those that every correct design must reach. An operation is required if a
+     * preset enables it that is known to reach all its operations. If there is no preset of that kind, all presets
+     * count. A few operations are never required: for example, KSM never merges under a design that tags every page.
+     */
     private static List<String> requiredOfDesign(List<String> operations, List<PresetRow> presets) {
-        List<PresetRow> reliable =
+        List<PresetRow> reachingAll =
                 presets.stream().filter(CheckReport::reachesAllItsOperations).toList();
-        Set<String> required = enabledOperations(reliable.isEmpty() ? presets : reliable);
+        Set<String> required = enabledOperations(reachingAll.isEmpty() ? presets : reachingAll);
         return operations.stream()
                 .filter(name -> required.contains(name) && !Refinement.mayNeverRun(name))
                 .toList();
@@ -277,16 +305,20 @@ public record CheckReport(
         return row.preset().startsWith("tiny-") || !Features.in(row.preset()).isEmpty();
     }
 
-    /** The operations that never ran, and that the design's choices or its presets may have made impossible. */
+    /**
+     * The operations that never ran but do not count as gaps, because the chosen design or its presets may have made
+     * them impossible. Empty in a check of the reference.
+     */
     List<String> neverPossible() {
-        if (!replayed.onTarget()) {
+        if (!checksChosenDesign()) {
             return List.of();
         }
         List<String> reportedAsGaps = neverReached();
-        // The inner call lists all that the reference would have to reach. Keep the operations, and drop the
-        // properties.
-        return neverReached(presets, coverage, /* ofDesign= */ false).stream()
-                .filter(name -> coverage.operations().containsKey(name) && !reportedAsGaps.contains(name))
+        List<String> gapsIfReference = neverReached(presets, coverage, /* ofDesign= */ false);
+        // That list names both operations and properties. Keep only the operations.
+        return gapsIfReference.stream()
+                .filter(name -> coverage.operations().containsKey(name))
+                .filter(name -> !reportedAsGaps.contains(name))
                 .toList();
     }
 
@@ -335,7 +367,10 @@ public record CheckReport(
         return preconditions.getOrDefault(property, 0L);
     }
 
-    /** One result per preset that did not fail, and one for coverage. */
+    /**
+     * One result for each preset that did not fail, and one for each search of a core. Unless a random run has failed,
+     * a last result judges the coverage.
+     */
     public List<TestResult> tests() {
         List<TestResult> tests = new ArrayList<>();
         for (PresetRow row : presets) {

@@ -30,11 +30,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * size with a set of enabled operations.
  *
  * <p>This record derives the verdict. A search without a failure passes only if it has no <em>gaps</em> in its
- * coverage. It has a gap if it stopped at a limit, or missed something that its preset is meant to test; see
- * {@link #gaps}. {@link ExploreText}, {@link ExploreJson} and {@link ExploreTable} format the report.
+ * coverage, and is otherwise inconclusive. A search has a gap if it stopped at a limit, or missed something that its
+ * preset is meant to test; see {@link #gaps}. {@link ExploreText}, {@link ExploreJson} and {@link ExploreTable} format
+ * the report.
  *
  * <p>A <em>row</em> is the result of one preset, and is <em>exhausted</em> if its search has visited every state. A
- * design may declare conditions with {@code @Sometimes}, which at least one state must meet.
+ * row's {@code question()} holds the settings of its search. The <em>design</em> (the implementation under test) may
+ * declare conditions with {@code @Sometimes}. Each condition must hold in at least one state. A <em>property</em> is an
+ * invariant or a monitor, and a <em>monitor</em> is a rule for the hardware events of a step.
  *
  * @param subject what was explored, in words
  * @param strict whether an enabled operation that never runs counts as a gap
@@ -61,16 +64,25 @@ public record ExploreReport(
 
     // ---- the verdict
 
-    /** The verdict before any baseline is applied. */
+    /** The verdict, without regard to any baseline (the user's list of expected results). */
     public Verdict verdict() {
         return RunResult.verdictOf(tests(rows));
     }
 
     boolean hasFailed() {
-        return rows.stream().anyMatch(row -> row.failing() != null);
+        return rows.stream().anyMatch(ExploreReport::isFailure);
     }
 
-    /** The last line. */
+    /** The steps of a row's failing run are null if the row has not failed. */
+    private static boolean isFailure(ExplorationResult row) {
+        return row.failing() != null;
+    }
+
+    private static long statesVisited(ExplorationResult row) {
+        return row.outcome().distinct();
+    }
+
+    /** The last line of the report: the verdict and its reason. */
     public String sentence() {
         return verdictLine().text();
     }
@@ -82,7 +94,7 @@ public record ExploreReport(
 
     /** The reason for the verdict. */
     public String conclusion() {
-        long states = rows.stream().mapToLong(row -> row.outcome().distinct()).sum();
+        long states = rows.stream().mapToLong(ExploreReport::statesVisited).sum();
         if (verdict() == Verdict.PASS) {
             return "all of " + Phrases.count(states, "state") + " in " + Phrases.count(rows.size(), "preset")
                     + ", no divergence, deadlock or leak";
@@ -93,6 +105,7 @@ public record ExploreReport(
     /** Names the preset that has failed, the length of the failing run, what it breaks, and its file. */
     private String describeFailure() {
         ExplorationResult last = rows.get(rows.size() - 1);
+        // A failure of the specification itself has no counterexample, so take the steps from the row.
         List<?> ops = found == null ? last.failing() : found.steps();
         String steps = Phrases.count(ops == null ? 0 : ops.size(), "step");
         String where = last.question().preset().name() + " in " + steps;
@@ -118,11 +131,11 @@ public record ExploreReport(
 
     /**
      * One result for each preset, and one for each gap that concerns no single preset. A failed preset is left out if
-     * its failure has a counterexample.
+     * its failure has a counterexample, which is reported separately.
      */
     public List<TestResult> tests() {
         return tests(rows.stream()
-                .filter(row -> row.failing() == null || found == null)
+                .filter(row -> !isFailure(row) || found == null)
                 .toList());
     }
 
@@ -132,7 +145,7 @@ public record ExploreReport(
         untested.forEach(reason -> tests.add(ModelVerdicts.judge(new Gaps("coverage", reason))));
         chosenRows.forEach(row -> tests.add(test(row)));
         if (!unreachableConditions().isEmpty()) {
-            // The condition may need a feature that these presets lack, so it shows no bug.
+            // An unmet condition is a gap and not a failure, because it may need a feature that these presets lack.
             tests.add(ModelVerdicts.judge(new Gaps(SOMETIMES, describeUnreachableConditions())));
         }
         if (!left.isEmpty()) {
@@ -146,19 +159,20 @@ public record ExploreReport(
     TestResult test(ExplorationResult row) {
         String name = row.question().preset().name();
         return ModelVerdicts.judge(
-                row.failing() != null
+                isFailure(row)
                         ? new Diverged(name, describeFailure())
-                        : new Explored(name, row.outcome().distinct(), gaps(row)));
+                        : new Explored(name, statesVisited(row), gaps(row)));
     }
 
-    /** The reasons why a preset without a failure is no pass. */
+    /** The gaps that keep a preset without a failure from passing, each as a phrase. */
     List<String> gaps(ExplorationResult row) {
         List<String> gaps = new ArrayList<>();
         // A preset that combines features, such as swap and fork, is meant to test how they interact.
         if (row.featuresNeverTogether()) {
             gaps.add("its features never acted on the same page");
         }
-        // A widened preset has been made larger to reach some goal, such as two pages in swap at once.
+        // A widened preset has been made larger to reach some goal, such as two pages in swap at once. wideStates()
+        // counts the states that meet that goal.
         Widening widening = row.question().preset().widening();
         if (widening != null && row.isExhausted() && row.wideStates() == 0) {
             gaps.add("it never had " + widening.goal());
@@ -166,6 +180,7 @@ public record ExploreReport(
         if (!row.isExhausted()) {
             gaps.add(describeLimit(row));
         }
+        // The progress check searches for a way to finish all calls and free all memory, and may give up.
         if (row.progressUndecided() > 0) {
             gaps.add("the progress check gave up in " + Phrases.count(row.progressUndecided(), "state"));
         }
@@ -181,11 +196,12 @@ public record ExploreReport(
 
     /** For a strict search that has visited all states and passed, the enabled operations that never ran. */
     private List<String> enabledButNeverRun(ExplorationResult row) {
-        return strict && row.isExhausted() && row.failing() == null ? row.operationsNeverTaken() : List.of();
+        return strict && row.isExhausted() && !isFailure(row) ? row.operationsNeverTaken() : List.of();
     }
 
     /** Says why a search has not visited every state. */
     private static String describeLimit(ExplorationResult row) {
+        // The reason is null if nothing has stopped the search early, so that only the depth limit has cut it.
         String reason = row.outcome().reason();
         return reason == null
                 ? "the depth of " + row.question().depth() + " steps was reached"
@@ -205,7 +221,7 @@ public record ExploreReport(
 
     // ---- parts of the printed report
 
-    /** The {@link #notes}, and a further note for each hardware monitor in {@link #forReview}. */
+    /** The {@link #notes}, and a further note for each monitor in {@link #forReview}. */
     public List<String> allNotes() {
         return Stream.concat(notes.stream(), forReview().stream().map(HardwareRules::reviewNote))
                 .toList();
@@ -244,6 +260,7 @@ public record ExploreReport(
         List<String> lines = new ArrayList<>();
         if (!proven.isEmpty()) {
             // A busy state has work in progress, and an idle state has none.
+            // tested() counts the states in which a property was checked.
             long busy = proven.stream()
                     .mapToLong(row -> row.tested(Liveness.CALLS_FINISH))
                     .sum();
@@ -261,12 +278,12 @@ public record ExploreReport(
         return lines;
     }
 
-    /** The tables and inventories, for --verbose. */
+    /** The lines of the detailed text report, for --verbose. */
     public List<String> lines() {
         return new ExploreText(this).lines();
     }
 
-    /** The JSON report. */
+    /** The report as a record that can be written as JSON. */
     public Record json() {
         return ExploreJson.of(this);
     }
@@ -278,7 +295,7 @@ public record ExploreReport(
 
     /** Why the search of a preset ended, as tables show it. */
     public String outcome(ExplorationResult row) {
-        if (row.failing() != null) {
+        if (isFailure(row)) {
             return test(row).verdict().name();
         }
         return row.isExhausted() ? "exhausted" : "limit";
@@ -291,7 +308,10 @@ public record ExploreReport(
         return namesNeverCounted(ExplorationResult::taken);
     }
 
-    /** Enabled operations, property preconditions and races that no preset reached. */
+    /**
+     * Names what no preset has reached: the enabled operations that never ran, the properties whose precondition never
+     * held, and the races that never occurred.
+     */
     public List<String> neverReached() {
         List<String> never = new ArrayList<>(neverRan());
         never.addAll(commonToAllPresets(ExplorationResult::preconditionsNeverMet));
@@ -299,23 +319,25 @@ public record ExploreReport(
         return never;
     }
 
-    /** Reasons for rejecting an operation that no preset reached. */
+    /**
+     * The specification rejects an operation for one of several reasons. This lists the reasons that never occurred.
+     */
     public List<String> rejectionsNeverGiven() {
         return namesNeverCounted(ExplorationResult::rejections);
     }
 
     /** The number of possible reasons for rejecting an operation. */
     int rejections() {
-        return sum(ExplorationResult::rejections).size();
+        return sumOverPresets(ExplorationResult::rejections).size();
     }
 
     /** The names whose count is 0 in every preset. */
     private List<String> namesNeverCounted(Function<ExplorationResult, Map<String, Long>> counts) {
-        return ExplorationResult.withoutCount(sum(counts));
+        return ExplorationResult.withoutCount(sumOverPresets(counts));
     }
 
     /** Adds up the counts of all presets, by name. */
-    private Map<String, Long> sum(Function<ExplorationResult, Map<String, Long>> counts) {
+    private Map<String, Long> sumOverPresets(Function<ExplorationResult, Map<String, Long>> counts) {
         Map<String, Long> sum = new TreeMap<>();
         rows.forEach(row -> counts.apply(row).forEach((name, count) -> sum.merge(name, count, Long::sum)));
         return sum;
@@ -330,11 +352,11 @@ public record ExploreReport(
 
     /** How often the precondition of each property held, in all presets. */
     public Map<String, Long> preconditions() {
-        return new TreeMap<>(sum(ExplorationResult::preconditions));
+        return new TreeMap<>(sumOverPresets(ExplorationResult::preconditions));
     }
 
     /** Coverage counters, summed over all presets. */
     public Map<String, Long> coverageCounts() {
-        return sum(ExplorationResult::coverageCounts);
+        return sumOverPresets(ExplorationResult::coverageCounts);
     }
 }

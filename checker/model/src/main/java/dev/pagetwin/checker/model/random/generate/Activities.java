@@ -67,12 +67,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@code first(m, a, b)} returns the first of the steps {@code a} and {@code b} that the state allows, or null.
  *   <li>{@code step(a, b)} is the goal that takes that first allowed step, and then ends.
  *   <li>{@code withFrames(m, order, make)} finds free frames, and returns the step that {@code make} builds for them.
+ *   <li>{@code swapOut(page)}, {@code unuse(mm, va)} and {@code finishCall(mm)} are the goals that swap a folio out,
+ *       bring a page back for swapoff, and finish a process's system call.
  *   <li>{@code a.then(b)} is the goal that follows goal {@code a} and then goal {@code b}.
  *   <li>{@code a.once()} takes only one step of goal {@code a}.
  * </ul>
  *
- * <p>A parameter named {@code m} is a state of the specification. A goal is evaluated later than the method that
- * creates it. So where both have a state, the goal's parameter is named {@code now}.
+ * <p>A parameter named {@code m} is a state of the specification. A goal is often written as a lambda from a state to
+ * the next step, or to null when the goal has ended. If {@code m} is the state in which the activity begins, the lambda
+ * calls its own, later state {@code now}.
  */
 final class Activities extends KernelGoals {
     /** The kinds of activity. The kinds up to {@link #PROTECT} are done by a process, and the rest by the kernel. */
@@ -87,13 +90,16 @@ final class Activities extends KernelGoals {
         /** The kernel writes to a page that is writable already. That marks the folio dirty, and not the PTE. */
         GUP_WRITE,
         FORK,
+        /** The process calls mremap. */
         MOVE,
         DISCARD,
+        /** The process calls mprotect. */
         PROTECT,
         SWAP_OUT,
         /** Reclaim writes the folio, but leaves it in the swap cache. */
         WRITE_BACK,
         READAHEAD,
+        /** The kernel removes a folio from the swap cache. */
         FREE_SWAP,
         SWAPOFF,
         MIGRATE,
@@ -132,7 +138,7 @@ final class Activities extends KernelGoals {
     static final Profile ASYNC_DEVICE =
             new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ true, Profile.Device.ASYNC);
 
-    /** No activity on a folio of four pages needs more steps, unless it retries for ever. */
+    /** The step limit of an activity. It suffices for a folio of four pages, and stops a goal that retries for ever. */
     static final int MOST_STEPS = 24;
 
     /** The number of pages in the largest folio. */
@@ -143,7 +149,10 @@ final class Activities extends KernelGoals {
 
     private final boolean isShmem;
 
-    /** Creates goals that reuse a freed frame or slot at once, so that a stale reference has a visible effect. */
+    /**
+     * The goals may use every operation. They reuse a freed frame or slot at once, so that a stale reference to it has
+     * a visible effect.
+     */
     Activities(Bounds bounds) {
         super(bounds, /* allowed= */ op -> true);
         this.folioPages = 1 << bounds.order();
@@ -168,7 +177,8 @@ final class Activities extends KernelGoals {
 
     /** Returns the goal of an activity that begins in this state. */
     Goal begin(Activity activity, Machine m) {
-        int page = rangePages - 1 - activity.page();
+        // An activity counts its page from the end of the range.
+        int indexInRange = rangePages - 1 - activity.page();
         MmId mm = activity.mm();
         // The range begins at the lowest mapped address.
         Va start = m.alive(mm) ? m.mm(mm).vmas().first(vma -> true) : null;
@@ -176,8 +186,9 @@ final class Activities extends KernelGoals {
             return Goal.REACHED;
         }
         boolean isPageMapped =
-                m.bounds().inRange(start, page + 1) && m.mm(mm).vmas().has(start.plus(page));
-        Va va = isPageMapped ? start.plus(page) : start;
+                m.bounds().inRange(start, indexInRange + 1) && m.mm(mm).vmas().has(start.plus(indexInRange));
+        // If the page is not mapped (a move may have taken it away), use the first page of the range.
+        Va va = isPageMapped ? start.plus(indexInRange) : start;
         if (activity.kind().isOfProcess()) {
             // A process that holds its mmap lock is in another call, and cannot begin this one.
             return m.mmapLocked(mm) ? Goal.REACHED : processGoal(activity.kind(), m, mm, start, va);
@@ -230,12 +241,15 @@ final class Activities extends KernelGoals {
         return call(mm, moveRange, movePage);
     }
 
-    /** The step of a swap fault that reads one page without the swap cache, or null if that is not possible. */
+    /** The step of a swap fault that reads one page and bypasses the swap cache, or null if that is not possible. */
     private @Nullable Op bypassingSwapInStep(Machine m, MmId mm) {
         return withFrames(m, /* order= */ 0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
     }
 
-    /** The next step of a swap fault that reads and maps a whole large folio, or null if neither is possible. */
+    /**
+     * The next step of a swap fault that handles a whole large folio: first the read, and then the mapping. Null if
+     * neither step is possible.
+     */
     private @Nullable Op largeSwapInStep(Machine m, MmId mm) {
         int order = m.bounds().order();
         Op read = order == 0
@@ -263,9 +277,7 @@ final class Activities extends KernelGoals {
         }
         if (page == null) {
             // The page is not in memory, so only readahead applies.
-            Goal read =
-                    now -> slot == null ? null : withFrames(now, /* order= */ 0, frame -> new Readahead(slot, frame));
-            return kind == Kind.READAHEAD ? read.once() : Goal.REACHED;
+            return kind == Kind.READAHEAD ? readahead(slot) : Goal.REACHED;
         }
         Pfn head = m.head(page);
         // Leave the folio alone while other work on it is in progress.
@@ -276,24 +288,33 @@ final class Activities extends KernelGoals {
             case SWAP_OUT -> reclaim(head);
             case WRITE_BACK -> writeBack(head);
             case FREE_SWAP -> step(new FreeSwap(head));
-            case MIGRATE -> withMigrationEntries(head, copy(m, head));
+            case MIGRATE -> withMigrationEntries(head, allocateAndCopy(m, head));
             case MIGRATE_ALLOCATING_FIRST -> migrateAllocatingFirst(m, head);
-            case MIGRATE_AND_UNDO -> withMigrationEntries(head, copy(m, head).then(step(new Migrate.Undo(head))));
-            case SPLIT ->
-                m.folio(head).large()
-                        ? withMigrationEntries(head, step(new Split(head, /* busy= */ false, /* into= */ 0, /* uneven= */ false)))
-                        : Goal.REACHED;
+            case MIGRATE_AND_UNDO -> withMigrationEntries(head, allocateAndCopy(m, head).then(step(new Migrate.Undo(head))));
+            case SPLIT -> m.folio(head).large() ? splitIntoPages(head) : Goal.REACHED;
             default -> Goal.REACHED;
         };
     }
 
-    /** The page of an address, be it mapped, in the page cache or in the swap cache. */
+    /** Reads a slot into the swap cache. The goal has no step if the slot is null. */
+    private Goal readahead(@Nullable SlotId slot) {
+        Goal read = now -> slot == null ? null : withFrames(now, /* order= */ 0, frame -> new Readahead(slot, frame));
+        return read.once();
+    }
+
+    private Goal splitIntoPages(Pfn head) {
+        Op split = new Split(head, /* busy= */ false, /* into= */ 0, /* uneven= */ false);
+        return withMigrationEntries(head, step(split));
+    }
+
+    /** The frame that holds the page of an address, in the swap cache, the page cache or a PTE; null if none does. */
     private static @Nullable Pfn pageAt(Machine m, MmId mm, Va va) {
         SlotId slot = slotAt(m, mm, va);
         if (slot != null) {
             return m.cachedAt(slot);
         }
         Offset offset = m.offset(mm, va);
+        // Only a shmem page has a file offset.
         return offset == null ? m.mm(mm).page(va) : m.file().resident(offset);
     }
 
@@ -350,6 +371,7 @@ final class Activities extends KernelGoals {
      * Otherwise stores data.
      */
     Goal write(MmId mm, Va va) {
+        // Stg is the instruction that stores the tag of one granule.
         Goal store = m -> first(m, new Stg(mm, va, /* granule= */ 0, unusedTag(m)), new Store(mm, va, /* data= */ 1));
         return faultIn(mm, va, /* write= */ true, /* preferred= */ Goal.REACHED).then(store.once());
     }
@@ -379,11 +401,12 @@ final class Activities extends KernelGoals {
                 return null;
             }
             if (m.mmapLocked(mm)) {
-                // A fault or another call is in progress: continue it.
+                // A fault or another call is in progress. Continue it with the preferred step, or else its usual step.
                 Op chosen = preferred.next(m);
                 return chosen != null ? chosen : callStep(m, mm);
             }
-            // The access needs a fault for as long as the specification rejects it.
+            // The access needs a fault for as long as the specification rejects it. guard() returns the reason for the
+            // rejection, or null if the access is allowed.
             boolean needsFault = m.mm(mm).vmas().has(va) && access.guard(m) != null;
             return needsFault ? fault(m, mm, va, write) : null;
         };
@@ -405,7 +428,10 @@ final class Activities extends KernelGoals {
 
     // ---- the kernel
 
-    /** Swaps a folio out, and puts it back if it cannot be freed. */
+    /**
+     * Swaps a folio out, and puts it back if it cannot be freed. {@code Reclaim} has the steps for private memory, and
+     * {@code Pageout} has the steps for shmem.
+     */
     private Goal reclaim(Pfn head) {
         return swapOut(head).then(step(new Reclaim.Putback(head), new Pageout.Putback(head)));
     }
@@ -418,6 +444,7 @@ final class Activities extends KernelGoals {
                     !m.free(head) && m.folio(head).cached() && !m.folio(head).dirty();
             return isClean ? null : swapOut.next(m);
         };
+        // One of these steps ends the reclaim and leaves the folio in memory.
         return untilClean.then(
                 step(new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head)));
     }
@@ -429,8 +456,10 @@ final class Activities extends KernelGoals {
             return Goal.REACHED;
         }
         // This goal removes the first folio from the swap cache that can be removed.
-        Goal freeSwap = now ->
-                first(now, now.folios().keys().stream().map(FreeSwap::new).toArray(Op[]::new));
+        Goal freeSwap = now -> {
+            Op[] removals = now.folios().keys().stream().map(FreeSwap::new).toArray(Op[]::new);
+            return first(now, removals);
+        };
         return step(new Swapoff(device))
                 .then(unuse(mm, va))
                 .then(freeSwap.once())
@@ -447,25 +476,28 @@ final class Activities extends KernelGoals {
                     ? first(now, new Migrate.Copy(head, now.folio(head).destination()))
                     : null;
         };
+        // withMigrationEntries() skips its own Isolate step here, because the folio is isolated already.
         return step(new Migrate.Isolate(head)).then(allocate.once()).then(withMigrationEntries(head, copy));
     }
 
     /** The one step of a migration that allocates the destination and copies the folio to it. */
-    private Goal copy(Machine m, Pfn head) {
+    private Goal allocateAndCopy(Machine m, Pfn head) {
         Goal copy = now -> withFrames(now, m.folio(head).order(), to -> new Migrate.Copy(head, to));
         return copy.once();
     }
 
     /** Replaces a folio's PTEs by migration entries, does some work, and maps it again. */
     private Goal withMigrationEntries(Pfn head, Goal work) {
+        // This goal takes one Unmap step for each PTE that maps the folio.
+        Goal unmapEverywhere = m -> atMapping(m, head, Migrate.Unmap::new);
         return step(new Migrate.Isolate(head))
-                .then(m -> atMapping(m, head, Migrate.Unmap::new))
+                .then(unmapEverywhere)
                 .then(work)
-                .then(this::endMigration);
+                .then(this::stepToEndMigration);
     }
 
-    /** The next step of any folio that a migration has locked, or null if there is none. */
-    private @Nullable Op endMigration(Machine m) {
+    /** The next step towards unlocking any folio that a migration has locked, or null if there is no such step. */
+    private @Nullable Op stepToEndMigration(Machine m) {
         for (Pfn head : m.folios().keys()) {
             Op op = m.folio(head).lock() == FolioLock.MIGRATION ? folioStep(m, head) : null;
             if (op != null) {

@@ -20,14 +20,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Draws the steps of random runs in one preset (a machine size with a set of allowed operations). Each step is drawn
- * for the current state of the specification. A run depends only on its seed and on those states. Thread-safe.
+ * for the current state of the specification. An <em>operation</em> is a kind of step, such as mmap, and a
+ * <em>step</em> is an operation with its arguments. A run depends only on its seed and on those states. Thread-safe.
  *
  * <p>Each run first draws its own configuration, as in swarm testing: which operations are off, how soon calls finish,
  * and how often allocations fail. Each step then comes from one of three sources:
  *
  * <ol>
  *   <li>The current goal. Independent steps seldom carry a page through swap and back, so a run now and then picks one
- *       of the {@link RandomGoals}, and follows it for a while. It may leave the goal half done.
+ *       of the {@link RandomGoals}, such as "swap this folio out", and takes its steps for a while. It may leave the
+ *       goal half done.
  *   <li>A draw by {@link Weights} among the <em>enabled</em> steps. A step is enabled if the specification accepts it
  *       in this state.
  *   <li>Rarely, a <em>near miss</em>: a step that the specification rejects, to test that the implementation rejects it
@@ -51,14 +53,16 @@ public final class Generator {
     private static final int UNCHANGED_ONE_IN = 6;
 
     /**
-     * A drawn step that closes a race window is taken with a chance of one in this number. A race needs up to six steps
-     * of another task, and by the weights alone the window would close sooner.
+     * A race window is the time between two steps of a call or of kernel work, in which another task can interfere. A
+     * drawn step that ends a race window is taken with a chance of one in this number. A race needs up to six steps of
+     * the other task, and the window would otherwise seldom stay open for that long.
      */
     private static final int CLOSES_ONE_IN = 8;
 
     /** A goal is followed for a random number of steps, up to this many for each page of the largest folio. */
     private static final int MAX_GOAL_STEPS_PER_PAGE = 12;
 
+    /** In a run that tests rejections, one in so many steps is a near miss. */
     private static final int NEAR_MISS_ONE_IN = 25;
 
     /** A near miss is the most interesting of at most this many random steps. */
@@ -66,7 +70,7 @@ public final class Generator {
 
     private final Preset preset;
 
-    /** One table of steps for each kind of operation that the preset allows. */
+    /** One table for each operation that the preset allows. A table holds the possible values of each argument. */
     private final List<OpTable> tables = new ArrayList<>();
 
     private final Map<OpKind, OpTable> tablesByKind = new HashMap<>();
@@ -83,6 +87,7 @@ public final class Generator {
      */
     Generator(Preset preset, Function<OpKind.Arg, List<@Nullable Object>> domain) {
         this.preset = preset;
+        // These are the arguments of which the preset allows only some values.
         Set<String> restricted = preset.restrictedArguments();
         for (OpKind kind : Ops.KINDS) {
             if (!preset.enables(kind)) {
@@ -91,7 +96,7 @@ public final class Generator {
             List<List<@Nullable Object>> valuesByArgument = new ArrayList<>();
             for (OpKind.Arg arg : kind.args()) {
                 List<@Nullable Object> enabled = domain.apply(arg);
-                // A preset names an argument whose values it restricts as "operation argument".
+                // The set names each argument as the operation's name, a space, and the argument's name.
                 if (!restricted.isEmpty() && restricted.contains(kind.name() + " " + arg.name())) {
                     enabled.removeIf(value -> !preset.enables(kind, arg, value));
                 }
@@ -139,6 +144,11 @@ public final class Generator {
         return table != null && table.contains(op);
     }
 
+    /** Whether some process has begun a system call or a page fault of several steps, and has not finished it. */
+    private static boolean isAnyProcessInCall(Machine m) {
+        return m.mms().any(mm -> mm.call() != null);
+    }
+
     /** The source of steps of one run, with the configuration that the run has drawn. Not thread-safe. */
     public final class RandomRun {
         private final RandomNumbers random;
@@ -146,7 +156,7 @@ public final class Generator {
         private final RandomGoals goals;
         private final int length;
 
-        /** One in so many weighted draws may inject a failure. */
+        /** One in so many draws by weight may choose a step with an injected failure, such as a failed allocation. */
         private final int failsOneIn;
 
         /** While there is no current goal, one in so many steps picks a new one. */
@@ -163,6 +173,7 @@ public final class Generator {
         private RandomRun(RandomNumbers random, Predicate<Op> allowed) {
             this.random = random;
             this.allowed = allowed;
+            // A goal may take only steps that this generator could also draw.
             this.goals = new RandomGoals(preset, allowed.and(Generator.this::contains), random);
             // Two nested draws make short runs more likely than long ones.
             this.length = MIN_RUN_LENGTH + random.nextInt(1 + random.nextInt(MAX_RUN_LENGTH - MIN_RUN_LENGTH));
@@ -170,18 +181,21 @@ public final class Generator {
             boolean favoursRaces = random.oneIn(3);
             // A run that favours races picks few goals, and so leaves more steps to the weights.
             this.goalOneIn = favoursRaces ? 12 : random.pick(List.of(2, 4, 8));
-            // Some runs switch off a few kinds of operation. Operations also come in groups, called paths, such as all
-            // steps of migration. Preset.MORE lists the optional paths. If the preset enables all of them, each is
-            // switched off with a chance of one half.
+            // A third of the runs switch off some single operations.
             boolean dropsKinds = random.oneIn(3);
-            boolean dropsPaths = preset.paths().equals(Preset.MORE);
+            // A path is a group of operations, such as all steps of migration. If the preset enables every optional
+            // path, then the run switches off each of these paths with a chance of one half.
+            Set<String> optionalPaths = Preset.MORE;
+            boolean dropsPaths = preset.paths().equals(optionalPaths);
+            // The coin is tossed once for each path, and this map remembers the result.
             Map<String, Boolean> droppedPaths = new HashMap<>();
             for (int i = 0; i < weights.length; i++) {
                 OpKind kind = tables.get(i).kind();
                 if (dropsKinds && random.oneIn(8)) {
+                    // The weight stays 0, which switches the operation off.
                     continue;
                 }
-                boolean mayDropPath = dropsPaths && Preset.MORE.contains(kind.path());
+                boolean mayDropPath = dropsPaths && optionalPaths.contains(kind.path());
                 boolean isPathDropped =
                         mayDropPath && droppedPaths.computeIfAbsent(kind.path(), path -> random.nextBoolean());
                 if (!isPathDropped) {
@@ -202,10 +216,11 @@ public final class Generator {
          *     specification rejects
          */
         public void take(LiveRun run, int steps, boolean testsRejections) {
+            // Tell the goals how strict the comparison is, because that limits which failures they may inject.
             goals.forComparison(run.twin().comparison());
             for (int step = 0; step < steps && !run.isOver(); step++) {
                 if (testsRejections) {
-                    boolean inCall = run.machine().mms().any(mm -> mm.call() != null);
+                    boolean inCall = isAnyProcessInCall(run.machine());
                     for (int i = 0; i < PROBES_PER_STEP; i++) {
                         Op probedStep = probe(inCall);
                         run.probe(probedStep);
@@ -216,7 +231,8 @@ public final class Generator {
         }
 
         /**
-         * Draws the next step. If no enabled step is found, returns an arbitrary one, which may not even be allowed.
+         * Draws the next step: from the current goal, or else perhaps from a new goal, or else by weight. If no enabled
+         * step is found, returns an arbitrary step of the preset. That step need not pass {@link #allowed}.
          */
         public Op next(Machine m) {
             boolean followsGoal = goalStepsLeft > 0;
@@ -232,12 +248,15 @@ public final class Generator {
                 goalStepsLeft = 0;
                 op = drawByWeight(m);
             }
-            return op == null ? anyStep() : op;
+            return op == null ? arbitraryStep() : op;
         }
 
-        /** Draws kinds by their weights, without replacement, until one has a step that is worth taking. */
+        /**
+         * Draws operations by their weights, each at most once, until an operation has an enabled step that is worth
+         * taking. Returns null if no step is enabled.
+         */
         private @Nullable Op drawByWeight(Machine m) {
-            boolean inCall = m.mms().any(mm -> mm.call() != null);
+            boolean inCall = isAnyProcessInCall(m);
             int[] remainingWeights = new int[weights.length];
             int total = 0;
             for (int i = 0; i < remainingWeights.length; i++) {
@@ -247,22 +266,23 @@ public final class Generator {
                 total += remainingWeights[i];
             }
             boolean mayFail = random.oneIn(failsOneIn);
-            Op fallback = null;
+            Op firstEnabled = null;
             while (total > 0) {
                 int kind = indexOfTicket(remainingWeights, random.nextInt(total));
+                // This is a random enabled step of the operation, or null if none was found.
                 Op op = tables.get(kind).enabled(m, allowed, mayFail, random);
                 if (op != null && isWorthTaking(op, m)) {
                     return op;
                 }
-                if (fallback == null) {
-                    fallback = op;
+                if (firstEnabled == null) {
+                    firstEnabled = op;
                 }
                 total -= remainingWeights[kind];
                 remainingWeights[kind] = 0;
             }
             // No step was worth taking. Finish some work in progress, or else take the first enabled step after all.
             Op finishing = goals.finish().next(m);
-            return finishing == null ? fallback : finishing;
+            return finishing == null ? firstEnabled : finishing;
         }
 
         /**
@@ -300,10 +320,10 @@ public final class Generator {
 
         /** The step with the most interesting rejection in a small sample. */
         private Op nearMiss(Machine m) {
-            Op best = anyStep();
+            Op best = arbitraryStep();
             for (int i = random.nextInt(NEAR_MISS_SAMPLE); i > 0; i--) {
-                Op op = anyStep();
-                // guard() returns the reason for the rejection.
+                Op op = arbitraryStep();
+                // guard() returns the reason why the step is rejected, and interest() ranks that reason.
                 if (Weights.interest(op.guard(m)) > Weights.interest(best.guard(m))) {
                     best = op;
                 }
@@ -312,7 +332,7 @@ public final class Generator {
         }
 
         /** Any step of the preset, enabled or not. */
-        private Op anyStep() {
+        private Op arbitraryStep() {
             return random.pick(tables).any(random);
         }
 

@@ -48,20 +48,27 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>{@code first(m, a, b)} returns the first of the steps {@code a} and {@code b} that the state allows, or null.
  *   <li>{@code step(a, b)} is the goal that takes that first allowed step, and then ends.
- *   <li>{@code finish()} is the goal of finishing the work in progress.
+ *   <li>{@code a.then(b)} is the goal that follows goal {@code a} and then goal {@code b}.
+ *   <li>{@code finish()} is the goal of finishing all calls and other work in progress.
+ *   <li>{@code access(mm, va, write)} is the goal that takes the page faults of an access.
+ *   <li>{@code withFrames(m, order, make)} finds free frames, and returns the step that {@code make} builds for them,
+ *       or null.
  * </ul>
  *
- * <p>{@link Goal#REACHED} is the goal without steps, and so means "do nothing".
+ * <p>{@link Goal#REACHED} is the goal without steps, and so means "do nothing". A parameter named {@code m} is a state
+ * of the specification. A <em>granule</em> is the part of a page that has one tag, and {@code Stg} stores the tag of
+ * one granule. A <em>save</em> is a step that copies a folio's tags aside for swap. The <em>design</em> is the
+ * implementation under test.
  */
 final class RandomGoals extends KernelGoals {
     /** The largest number of tagged granules in a striped page: see {@link #stripes}. */
     private static final int MOST_STRIPES = 16;
 
-    /** The number of adjacent granules that {@link #similarPage} tags. */
+    /** The number of adjacent granules that {@link #tagFixedGranules} tags. */
     private static final int DIFFERING_GRANULES = 4;
 
     /**
-     * An injected failure hits one of the first allocations of a save: at most this many for each page of the folio.
+     * A save is assumed to allocate at most this often for each page. {@link #anyFailure} fails no later allocation.
      */
     private static final int ALLOCATIONS_PER_PAGE = 4;
 
@@ -75,6 +82,7 @@ final class RandomGoals extends KernelGoals {
         ANY_HEAP,
         /** The heap that many pages of this run have in common. */
         COMMON_HEAP,
+        /** Like {@link #ANY_HEAP}, but small numbers of objects are as common as large numbers. */
         HEAP_OF_ANY_SCALE
     }
 
@@ -99,7 +107,7 @@ final class RandomGoals extends KernelGoals {
     /** The number of heap objects in the layout that many pages of this run have in common. */
     private final int objectsOfCommonPage;
 
-    /** Whether the design may allocate more often than the reference does when it saves tags. */
+    /** Whether a save of the design may make more allocations than a save of the specification. */
     private boolean allowsAnyAllocations;
 
     /** Creates goals that allocate frames and slots from a random position on. */
@@ -135,7 +143,8 @@ final class RandomGoals extends KernelGoals {
         MmId mm = random.pick(m.mms().keys());
         List<Va> mapped = m.mm(mm).vmas().keys();
         if (mapped.isEmpty() || m.mmapLocked(mm)) {
-            // Calls on large folios take many steps, so they need a goal to finish. Other calls stay open for a race.
+            // The process has no memory, or is in a call. A call on large folios takes many steps, so it needs a goal
+            // to finish. Any other call is left in progress, so that other steps can race with it.
             return m.bounds().order() > 0 ? finishCall(mm) : Goal.REACHED;
         }
         Va va = random.pick(mapped);
@@ -146,12 +155,14 @@ final class RandomGoals extends KernelGoals {
             return step(new Swapoff(m.bounds().swapDeviceOf(slot))).then(unuse(mm, va));
         }
         if (m.mm(mm).pmdMapped(va) && m.bounds().mms() > 1 && random.oneIn(4)) {
+            // A huge page, on a machine with room for a second process: test its reuse after a fork.
             MmId child = MmId.of((mm.index() + 1) % m.bounds().mms());
             Va startOfPmd = m.mm(mm).pagesAt(va).get(0);
             return writeAfterChildExits(mm, child, startOfPmd);
         }
         if (page != null && !m.mm(mm).vmas().at(va).mte() && random.oneIn(3)) {
             // A resident page without tags: enable them, and write.
+            // The range is the whole PMD mapping at the address, or else the page alone.
             List<Va> range = m.mm(mm).pagesAt(va);
             return step(new Mprotect(mm, range.get(0), range.size(), Prot.RW, /* mte= */ true))
                     .then(finish())
@@ -161,8 +172,9 @@ final class RandomGoals extends KernelGoals {
             // Make one page differ first, to test that the split keeps each page's own tags and flags.
             return tagOnePage(m, mm, va).then(split(m.head(page), m.folio(page).order()));
         }
-        if (page != null && m.bounds().cont() > 1 && random.oneIn(3)) {
-            // A machine with contpte: prepare the folio for a race with hardware.
+        boolean hasContpte = m.bounds().cont() > 1;
+        if (page != null && hasContpte && random.oneIn(3)) {
+            // Prepare the folio for a race with the hardware, which sets the dirty and access flags of PTEs.
             int indexInFolio = page.index() - m.head(page).index();
             Va folioStart = Va.of(Math.max(0, va.index() - indexInFolio));
             return perhapsClean(mm, folioStart);
@@ -173,7 +185,8 @@ final class RandomGoals extends KernelGoals {
         if (!preset.swapsOut() || (preset.isOn("migrate") && random.oneIn(3))) {
             return migrate(m.head(page));
         }
-        return swapOut(page, () -> random.oneIn(4) ? anyFailure(m.bounds(), random) : Op.Alloc.OK);
+        Supplier<Op.Alloc> sometimesFailing = () -> random.oneIn(4) ? anyFailure(m.bounds(), random) : Op.Alloc.OK;
+        return swapOut(page, sometimesFailing);
     }
 
     // ---- what a program does
@@ -206,11 +219,13 @@ final class RandomGoals extends KernelGoals {
     }
 
     /**
-     * With contpte, half of the time makes the PTEs at an address clean and old by {@code MADV_FREE}. Hardware can race
-     * only with PTEs that are clean or old, and a fault maps a contpte block dirty and young.
+     * With contpte, half of the time makes the PTEs at an address clean and old by {@code MADV_FREE}. The hardware
+     * races with the kernel by setting a PTE's dirty or access flag. After a fault both flags are set already, so they
+     * must be cleared before a race can happen.
      */
     Goal perhapsClean(MmId mm, Va va) {
-        if (preset.bounds().cont() <= 1 || !preset.isOn("batch") || random.nextBoolean()) {
+        boolean hasContpte = preset.bounds().cont() > 1;
+        if (!hasContpte || !preset.isOn("batch") || random.nextBoolean()) {
             return Goal.REACHED;
         }
         Goal clean = step(new Batch.Free(mm, va));
@@ -221,13 +236,16 @@ final class RandomGoals extends KernelGoals {
     /** Stores tags and perhaps data, if the page is writable. */
     Goal store(MmId mm, Va va) {
         Goal tagged = storeTags(mm, va);
-        int values = preset.bounds().data();
-        return values > 1 && random.nextBoolean()
-                ? tagged.then(step(new Store(mm, va, random.nextInt(values))))
+        int dataValues = preset.bounds().data();
+        return dataValues > 1 && random.nextBoolean()
+                ? tagged.then(step(new Store(mm, va, random.nextInt(dataValues))))
                 : tagged;
     }
 
-    /** Chooses the memory for a fault: sometimes a page of tag storage, otherwise a large folio if one fits. */
+    /**
+     * Chooses the memory for a fault. With dynamic tag storage, where the frames for tags may also hold untagged data,
+     * the fault sometimes gets one of those frames. Otherwise it gets a large folio if one fits, and else one page.
+     */
     @Override
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
         boolean hasDynamicTagStorage = m.managed();
@@ -243,9 +261,11 @@ final class RandomGoals extends KernelGoals {
         int largest = preset.isOn("large") ? m.bounds().order() : 0;
         int firstOrderTried = random.oneIn(3) ? random.nextInt(largest + 1) : largest;
         for (int tried = firstOrderTried; tried > 0; tried--) {
+            // The lambda below needs a variable that does not change.
             int order = tried;
             Va folioStart = Va.of(va.index() - va.index() % (1 << order));
             Op large = withFrames(m, order, page -> new Large.Fault(mm, folioStart, order, page));
+            // The step is null if no folio of this order can be faulted in here.
             if (large instanceof Large.Fault fault) {
                 return maybeWaitForTagStorage(m, fault);
             }
@@ -253,10 +273,14 @@ final class RandomGoals extends KernelGoals {
         return super.anonymousFault(m, mm, va, write);
     }
 
-    /** If the frames' tag storage holds data, the allocator may wait for it, or leave that to the first access. */
+    /**
+     * A new tagged folio needs its tag storage, which may still hold data that must be migrated away. Chooses at random
+     * whether the allocation waits for that migration ({@code TaggedAlloc}), or the first access does.
+     */
     private @Nullable Op maybeWaitForTagStorage(Machine m, Large.Fault fault) {
         Pfn page = fault.page();
-        if (page == null || !m.managed() || !preset.isOn("tagged-alloc") || random.nextBoolean()) {
+        boolean hasDynamicTagStorage = m.managed();
+        if (page == null || !hasDynamicTagStorage || !preset.isOn("tagged-alloc") || random.nextBoolean()) {
             return fault;
         }
         // Prefer the allocation that waits. If the state does not allow it, take the ordinary fault.
@@ -277,13 +301,14 @@ final class RandomGoals extends KernelGoals {
         int tag = random.nextBoolean()
                 ? random.pick(List.of(Math.min(1, highestTag), highestTag))
                 : random.nextInt(highestTag + 1);
-        if (granules >= MOST_STRIPES && random.oneIn(16)) {
+        boolean hasManyGranules = granules >= MOST_STRIPES;
+        if (hasManyGranules && random.oneIn(16)) {
             return stripes(mm, va, tag);
         }
-        if (granules >= MOST_STRIPES && random.oneIn(9)) {
-            return similarPage(mm, va, highestTag);
+        if (hasManyGranules && random.oneIn(9)) {
+            return tagFixedGranules(mm, va, highestTag);
         }
-        Op single = new Stg(mm, va, edgeOrAny(granules), tag);
+        Op single = new Stg(mm, va, firstLastOrRandomIndex(granules), tag);
         Op preferred = switch (WEIGHTED_PATTERNS.get(random.nextInt(WEIGHTED_PATTERNS.size()))) {
             case ONE_GRANULE -> single;
             case WHOLE_PAGE -> new TagRange(mm, va, TagSpan.ALL, tag);
@@ -293,17 +318,18 @@ final class RandomGoals extends KernelGoals {
             case COMMON_HEAP -> new TagHeap(mm, va, objectsOfCommonPage, highestTag);
             case HEAP_OF_ANY_SCALE -> new TagHeap(mm, va, random.ofAnyScale(granules), tag);
         };
+        // Store a single tag instead if the preset or the state does not allow the pattern.
         return preset.enables(Ops.kindOf(preferred)) ? step(preferred, single) : step(single);
     }
 
-    /** Tags one granule in each of some equal parts of a page, as a header in each object would. */
+    /** Divides a page into equal parts, and tags the same granule of each part, like a header in each object. */
     private Goal stripes(MmId mm, Va va, int tag) {
         int granules = preset.bounds().granules();
         // The page gets 16, 8 or 4 stripes.
         int stripeCount = MOST_STRIPES >> random.nextInt(3);
         int period = granules / stripeCount;
         Goal stripes = Goal.REACHED;
-        for (int granule = edgeOrAny(period); granule < granules; granule += period) {
+        for (int granule = firstLastOrRandomIndex(period); granule < granules; granule += period) {
             stripes = stripes.then(step(new Stg(mm, va, granule, tag)));
         }
         return stripes;
@@ -313,13 +339,15 @@ final class RandomGoals extends KernelGoals {
      * Tags a few adjacent granules, the same ones throughout the run. The resulting pages are nearly equal, which
      * defeats weak checksums and partial comparisons.
      */
-    private Goal similarPage(MmId mm, Va va, int highestTag) {
+    private Goal tagFixedGranules(MmId mm, Va va, int highestTag) {
         int groups = preset.bounds().granules() / DIFFERING_GRANULES;
         // Here objectsOfCommonPage serves only as a random number that is fixed for the run.
-        int first = objectsOfCommonPage % groups * DIFFERING_GRANULES;
+        int group = objectsOfCommonPage % groups;
+        int first = group * DIFFERING_GRANULES;
         Goal page = Goal.REACHED;
         for (int granule = first; granule < first + DIFFERING_GRANULES; granule++) {
             int tag = random.pick(List.of(0, Math.min(1, highestTag), highestTag, random.nextInt(highestTag + 1)));
+            // A new page has tag 0 everywhere, so that tag needs no store.
             if (tag != 0) {
                 page = page.then(step(new Stg(mm, va, granule, tag)));
             }
@@ -328,12 +356,13 @@ final class RandomGoals extends KernelGoals {
     }
 
     /** An index below {@code count}: the first, the last or a random one, with equal chance. */
-    private int edgeOrAny(int count) {
+    private int firstLastOrRandomIndex(int count) {
         return random.pick(List.of(0, count - 1, random.nextInt(count)));
     }
 
     // ---- what the kernel does
 
+    /** Whether the next step of a call handles all PTEs of a large folio at once. It mostly does. */
     @Override
     protected boolean batchesPtes() {
         return preset.isOn("batch") && !random.oneIn(8);
@@ -353,6 +382,7 @@ final class RandomGoals extends KernelGoals {
                 .toList();
     }
 
+    /** Picks the process with which a walk over a folio's mappings begins. */
     @Override
     protected int firstMappingProcess(int processes) {
         return random.nextInt(processes);
@@ -362,7 +392,7 @@ final class RandomGoals extends KernelGoals {
      * Writes a folio to swap while allocations fail. A failed save leaves the folio in memory, and the goal tries
      * again.
      *
-     * @param failing gives the failing allocations of each save
+     * @param failing is asked before each save which of its allocations fail
      */
     Goal swapOut(Pfn page, Supplier<Op.Alloc> failing) {
         Goal withoutFailures = swapOut(page);
@@ -377,8 +407,9 @@ final class RandomGoals extends KernelGoals {
     }
 
     /**
-     * Injects the failure into a save. There is one exception. If the design must match the reference exactly, and the
-     * reference never reaches the failing allocation, the save runs without a failure.
+     * Injects the failure into a save. The specification may make so few allocations that it never reaches the failing
+     * one. A design that allocates more would then fail alone. So in that case the failure is injected only if
+     * {@link #allowsAnyAllocations} is set.
      */
     private Op withFailures(SavesTags save, Op.Alloc failing, Machine m) {
         Op op = save.withTagalloc(failing);
@@ -405,8 +436,10 @@ final class RandomGoals extends KernelGoals {
     /** Splits a large folio, into single pages or sometimes into smaller folios of order 2 or more. */
     private Goal split(Pfn head, int order) {
         int newOrder = order > 2 && random.nextBoolean() ? 2 + random.nextInt(order - 2) : 0;
-        return freeze(head)
-                .then(step(new Split(head, /* busy= */ false, newOrder, /* uneven= */ order > 2 && random.oneIn(3))))
+        Goal unmapToMigrationEntries = freeze(head);
+        boolean uneven = order > 2 && random.oneIn(3);
+        return unmapToMigrationEntries
+                .then(step(new Split(head, /* busy= */ false, newOrder, uneven)))
                 .then(finish());
     }
 }

@@ -20,9 +20,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The setting of an {@link InterruptedRun}: the kind of folio that the racing calls work on, and the machine around it.
- * Each component is one dimension of a table of test cases, and one situation is a <em>row</em> of that table. There
- * are too many rows to run, so {@link #covering} picks a few by pairwise testing: see {@link Pairs}.
+ * The setting of an {@link InterruptedRun}, which is a test that interrupts one activity on a folio with other
+ * activities. A situation says what kind of folio that is, and what machine surrounds it. Each component is one
+ * dimension of a table of test cases, and one situation is a <em>row</em> of that table. There are too many rows to
+ * run, so {@link #covering} picks a few by pairwise testing: any two values of different dimensions, such as shmem and
+ * a synchronous device, occur together in some picked row.
  *
  * <p>A situation also builds its machine ({@link #bounds}) and the states in which races begin ({@link #starts}). These
  * states are reached by <em>activities</em>, such as a whole read or swap-out: see {@link Activities}.
@@ -41,8 +43,9 @@ record Situation(
     }
 
     /**
-     * Whether tag storage is fixed or dynamic. A block of dynamic storage has two frames here, and the constant says
-     * which of them held ordinary data before the block was needed for tags.
+     * Whether tag storage is fixed or dynamic. Dynamic tag storage may hold ordinary data while no tags need it. A
+     * block of dynamic storage has two frames here, and the constant says which of them held ordinary data before the
+     * block was needed for tags.
      */
     enum TagStorage {
         STATIC,
@@ -58,8 +61,9 @@ record Situation(
     }
 
     /**
-     * Whether the folio has tags, and whether it has a neighbour with or without tags. An untagged folio can still get
-     * tags later, from mprotect.
+     * Whether the folio has tags, and whether it has a neighbour with or without tags. For example,
+     * {@code TAGGED_BESIDE_UNTAGGED} is a tagged folio with an untagged neighbour. An untagged folio can still get tags
+     * later, from mprotect.
      */
     enum Tagging {
         TAGGED,
@@ -118,7 +122,9 @@ record Situation(
         /** The start state after the steps of a goal. The history stays as it is. */
         private Start then(Goal goal) {
             List<Op> longer = new ArrayList<>(steps);
-            return new Start(Activities.follow(goal, state, Activities.MOST_STEPS, longer), longer, history);
+            // follow() takes the goal's steps on the specification, and appends them to the list.
+            Machine after = Activities.follow(goal, state, Activities.MOST_STEPS, longer);
+            return new Start(after, longer, history);
         }
     }
 
@@ -140,7 +146,8 @@ record Situation(
     }
 
     /**
-     * Each combination of tagging, neighbour and device for a private page, with the simplest tag storage that applies.
+     * Lists every row for a private page without an obstacle whose machine passes {@code applies}. All rows have the
+     * same {@link TagStorage}, namely the first constant for which any row passes.
      */
     static List<Situation> ofPrivatePages(Predicate<Bounds> applies) {
         for (TagStorage storage : TagStorage.values()) {
@@ -180,22 +187,20 @@ record Situation(
      * <p>An obstacle ends calls before most other values matter, so a row with an obstacle counts only the pairs that
      * contain the obstacle.
      *
-     * <p>Two combinations of values take code paths of their own. The first is the simplest page (see {@link #isPlain})
-     * on each kind of device. The second is an untagged page with dynamic tag storage. Each combination is added as an
-     * extra value, in the form of a descriptive string.
-     *
-     * @param further the run's values in further dimensions, which are paired too
+     * @param further the values of dimensions that the caller adds to the table; they are paired like the row's own
      */
     List<List<Object>> pairs(List<Object> further) {
         List<Object> values = new ArrayList<>(values());
         values.addAll(further);
-        // A row with both obstacles counts only for that combination.
+        // A row with both obstacles tests only one pair: the two obstacles together.
         if (obstacle == Obstacle.PROT_NONE_AND_PIN) {
             return List.of(List.of(Obstacle.PROT_NONE, Obstacle.PIN));
         }
         if (obstacle != Obstacle.NONE) {
             return values.stream().map(value -> List.of(value, obstacle)).toList();
         }
+        // Two combinations of values take code paths of their own, so each must be paired with all other values. To
+        // achieve that, a string stands for the combination as one more value. The text of the string does not matter.
         if (isPlain()) {
             values.add("plain on " + device);
         }
@@ -227,7 +232,9 @@ record Situation(
     }
 
     /**
-     * The values that select code paths in core mm, whatever the tags are. Empty if an obstacle cuts those paths short.
+     * The values of this row that select code paths in the generic memory management code, whatever the tags are. Like
+     * a pair, the list is only compared for equality. It is empty if the row has an obstacle, which cuts those paths
+     * short.
      */
     List<Object> paths() {
         return obstacle == Obstacle.NONE
@@ -239,7 +246,7 @@ record Situation(
                 : List.of();
     }
 
-    /** The values that matter, without the obstacle. */
+    /** The values of this row without the obstacle. The neighbour's place is included only if there is a neighbour. */
     private List<Object> values() {
         return tagging.hasNeighbour()
                 ? List.of(memory, device, tagStorage, tagging, neighbour)
@@ -248,7 +255,7 @@ record Situation(
 
     /**
      * Builds the machine. It has either a neighbouring folio or a second process. Having both would make four times as
-     * many cases.
+     * many cases. The <em>range</em> is the part of the address space that is mapped.
      */
     Bounds bounds() {
         int order = memory == Memory.LARGE_FOLIO ? 1 : 0;
@@ -269,7 +276,8 @@ record Situation(
             return bounds;
         }
         int tagPages = 4;
-        // The tag storage follows the ordinary frames, and covers them all.
+        // The frames of tag storage follow the ordinary frames, and hold the tags of them all. The ratio is the number
+        // of ordinary frames whose tags fit into one frame of storage.
         Region region = new Region(
                 /* memStart= */ 0,
                 frames,
@@ -281,14 +289,15 @@ record Situation(
     }
 
     /**
-     * Lists the distinct start states. Each is reached by writing to the folio, applying up to {@code length}
+     * Lists the distinct start states. Each is reached by writing to the folio, applying up to {@code maxActivities}
      * activities, and finally adding the obstacle.
      */
-    List<Start> starts(Bounds bounds, Activities activities, int length) {
+    List<Start> starts(Bounds bounds, Activities activities, int maxActivities) {
         Map<Machine, Start> starts = new LinkedHashMap<>();
-        Start written = written(bounds, activities);
+        Start written = afterFirstWrites(bounds, activities);
         starts.put(written.state(), written);
-        for (int depth = 0; depth < length; depth++) {
+        // A breadth-first search: each round extends every known start by each activity, and keeps the new states.
+        for (int depth = 0; depth < maxActivities; depth++) {
             for (Start start : List.copyOf(starts.values())) {
                 for (Kind kind : HISTORY_KINDS) {
                     Start next = start.then(activities.begin(new Activity(kind, FIRST_MM), start.state()));
@@ -298,6 +307,7 @@ record Situation(
                 }
             }
         }
+        // The folio ends the mapped range, which is the lower half of the address space.
         Va lastPageOfFolio = Va.of(bounds.vas() / 2 - 1);
         List<Start> withObstacle = new ArrayList<>();
         for (Start start : starts.values()) {
@@ -313,12 +323,13 @@ record Situation(
      * The state after the folio and its neighbour are written. The folio lies at the end of the mapped range, and the
      * neighbour at its start.
      */
-    private Start written(Bounds bounds, Activities activities) {
+    private Start afterFirstWrites(Bounds bounds, Activities activities) {
         int folioPages = 1 << bounds.order();
         int range = bounds.vas() / 2;
         boolean allHaveTags = tagging == Tagging.TAGGED || tagging == Tagging.TAGGED_BESIDE_TAGGED;
         Op mmap = activities.mmap(FIRST_MM, allHaveTags);
-        Start start = new Start(mmap.step(Machine.boot(bounds)).machine(), List.of(mmap), /* history= */ List.of());
+        Machine afterMmap = mmap.step(Machine.boot(bounds)).machine();
+        Start start = new Start(afterMmap, List.of(mmap), /* history= */ List.of());
         // Write to the last page of each folio. If only one folio has tags, mprotect enables them afterwards.
         for (int page = folioPages - 1; page < range; page += folioPages) {
             Va va = Va.of(page);
@@ -342,7 +353,8 @@ record Situation(
         Start pinned = start;
         if (obstacle.hasPin()) {
             pinned = start.then(activities.pin(FIRST_MM, va));
-            if (pinned.state().equals(start.state())) {
+            boolean hasPinFailed = pinned.state().equals(start.state());
+            if (hasPinFailed) {
                 return null;
             }
         }

@@ -32,29 +32,31 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * A long random run on a machine of realistic size, which makes a design's tables grow, fragment and be reused. The
- * {@link StressSize} gives the machine, and says whether the run fills swap or memory. One process, the parent, maps a
- * range of pages. Each round then has four phases:
+ * A long random run on a machine of realistic size, which makes the tables of the implementation under test (the
+ * <em>design</em>) grow, fragment and be reused. The {@link StressSize} gives the machine, and says whether the run
+ * fills swap or memory. One process, the parent, maps a range of pages. Each round then has four phases:
  *
  * <ol>
  *   <li><em>Fill</em>: write tags to every page of the range. A run that fills swap swaps each page out at once, in
  *       some rounds while allocations fail.
  *   <li><em>Disturb</em>: fork and end children, perhaps move the range, and take bursts of random steps.
  *   <li><em>Drain</em>: discard, read or rewrite all or about half of the pages.
- *   <li>If tag storage is dynamic, let ordinary data use the blocks of storage that hold no tags.
+ *   <li><em>Reuse</em>: let ordinary data use the blocks of tag storage that hold no tags. This needs <em>dynamic tag
+ *       storage</em>, where the memory for tags may hold data while no tagged page needs it.
  * </ol>
  *
- * <p>{@code run.reach(goal)} takes the steps of one of the {@link RandomGoals}. {@code cleanup.call(step)} makes the
- * whole system call that begins with the step, and returns whether it could.
+ * <p>A <em>goal</em> is an action of several steps, such as "swap this folio out". {@code run.reach(goal)} takes those
+ * steps, and returns whether they all succeeded. {@code cleanup.call(step)} makes the whole system call that begins
+ * with the step, and returns whether the call could begin. A call that the state does not allow is skipped.
  */
 public final class StressRun {
     private static final int STEPS_PER_BURST = 20;
 
     /** Limits the number of rounds, so that a run ends even if the user has ruled out most of its steps. */
-    private static final int FEWEST_STEPS_PER_ROUND = 20;
+    private static final int MIN_STEPS_PER_ROUND = 20;
 
     /** The second round reuses the frames, slots and blocks of the first. */
-    private static final int FEWEST_ROUNDS = 2;
+    private static final int MIN_ROUNDS = 2;
 
     /** With dynamic tag storage, one round in so many frees all memory. */
     private static final int ROUNDS_PER_FULL_TEARDOWN = 4;
@@ -63,7 +65,7 @@ public final class StressRun {
      * The most allocations that {@link Pressure#EACH_NTH} fails in turn for one folio. After each failure the design
      * starts saving the folio's tags again, so the cost is quadratic.
      */
-    private static final int MOST_FAILURES = 64;
+    private static final int MAX_FAILURES = 64;
 
     /** Allocations are spread over all frames or slots only if they would be at least this far apart. */
     private static final int MIN_SPREADING_STRIDE = 8;
@@ -83,7 +85,9 @@ public final class StressRun {
         SWAPOFF
     }
 
-    /** How allocations fail while a round fills swap. */
+    /**
+     * The memory pressure while a round fills swap: which of the design's allocations for saved tags are made to fail.
+     */
     private enum Pressure {
         NONE,
         /** From some page on, every allocation fails. */
@@ -96,7 +100,10 @@ public final class StressRun {
     }
 
     private final StressSize size;
+
+    /** The counts of frames ({@code pages()}), swap slots and addresses ({@code vas()}) of the machine. */
     private final Bounds bounds;
+
     private final LiveRun run;
     private final RandomNumbers random;
     private final RandomGoals goals;
@@ -130,7 +137,7 @@ public final class StressRun {
         this.rangeStart = randomRangeStart(size, random);
     }
 
-    /** Either end of the address space, or any aligned address between. */
+    /** Places the range at either end of the address space, or between them, aligned for the largest folio. */
     private static int randomRangeStart(StressSize size, RandomNumbers random) {
         Bounds bounds = size.preset().bounds();
         int last = bounds.vas() - size.pages();
@@ -144,9 +151,9 @@ public final class StressRun {
     }
 
     /**
-     * The allocation policy for {@code count} frames or slots. If {@code count} is far larger than {@code pages},
-     * successive allocations lie a power of two apart, so that they spread over the whole range. Otherwise the pages
-     * are packed.
+     * Chooses where the run's pages are placed among {@code count} frames or swap slots. If there are far more of these
+     * than pages, successive allocations lie a power of two apart, so that low and high numbers are both used.
+     * Otherwise the pages lie next to each other.
      */
     private static Placement placement(int count, int pages, RandomNumbers random) {
         // About count / pages, rounded up to a power of two.
@@ -159,9 +166,12 @@ public final class StressRun {
         return new Placement(count, first, /* stride= */ random.nextInt(2));
     }
 
-    /** Takes all steps, with the cleanup. */
+    /** Takes the steps of all rounds, and then reads back and frees all memory. */
     public void run() {
+        // Let another CPU race with some of the steps.
         RandomRaces.enableIn(run, random);
+        // Comparing whole states is slow on a large machine. So it is done only every so many steps, and by
+        // checkState() between the phases.
         run.compareEvery(ModelSize.stepsPerComparison(bounds));
         // Hand the parent's role to a random process, so that it is not always process 0.
         MmId firstChild = random.pick(bounds.mmIds());
@@ -169,22 +179,24 @@ public final class StressRun {
             parent = firstChild;
         }
         cleanup.call(mmap(Va.of(rangeStart), size.pages()));
-        int maxRounds = size.steps() / FEWEST_STEPS_PER_ROUND;
+        int maxRounds = size.steps() / MIN_STEPS_PER_ROUND;
         for (int round = 0; round < maxRounds && needsRound(round) && !run.isOver(); round++) {
             fill(round);
             run.checkState();
             disturb();
             run.checkState();
-            drain(random.pick(List.of(Drain.values())), /* isLast= */ !needsRound(round + 1));
+            Drain kind = random.pick(List.of(Drain.values()));
+            drain(kind, /* isLast= */ !needsRound(round + 1));
             giveTagStorageToData(round);
             run.checkState();
         }
+        // Append the final steps, which read back and free all memory.
         cleanup.append();
     }
 
     /** Whether the round with this number, counted from 0, is still needed to make the run long enough. */
     private boolean needsRound(int round) {
-        return round < FEWEST_ROUNDS || run.ops().size() < size.steps();
+        return round < MIN_ROUNDS || run.ops().size() < size.steps();
     }
 
     /**
@@ -231,11 +243,13 @@ public final class StressRun {
     }
 
     private boolean isPopulated(MmId mm, Va va) {
+        // A shmem page in swap has a slot but no PTE.
         return run.machine().mm(mm).ptes().has(va) || KernelGoals.slotAt(run.machine(), mm, va) != null;
     }
 
     /**
-     * Makes the contpte block around an address mapped, writable and tagged again. Random steps may have changed that.
+     * Makes the contpte block (the aligned group of PTEs that may share a TLB entry) around an address mapped, writable
+     * and tagged again. Random steps may have unmapped or protected its pages.
      */
     private void repairVma(Va va) {
         Va first = Va.of(alignDown(va.index(), bounds.contPtes()));
@@ -258,8 +272,9 @@ public final class StressRun {
         if (page == null || !size.fillsSwap()) {
             return;
         }
-        // The loop also stops at the end of the address space.
+        // Write to the following pages of the folio, but stop at the end of the address space.
         for (int i = 1; i < run.machine().folio(page).pages() && bounds.inRange(va, i + 1); i++) {
+            // The guard of a step returns the reason why the step is rejected, or null if the step is allowed.
             boolean isWritableWithoutFault = new Store(mm, va.plus(i), /* data= */ 0).guard(run.machine()) == null;
             if (isWritableWithoutFault) {
                 run.reach(goals.write(mm, va.plus(i)));
@@ -291,20 +306,20 @@ public final class StressRun {
                 return;
             }
         }
-        boolean laterOnesFailToo = random.nextBoolean();
+        boolean laterAllocationsFailToo = random.nextBoolean();
         if (pressure == Pressure.EACH_NTH) {
-            failEachAllocationInTurn(page, laterOnesFailToo);
+            failEachAllocationInTurn(page, laterAllocationsFailToo);
         }
         run.reach(goals.swapOut(page));
     }
 
     /**
      * Tries to swap out a folio with the first allocation failing, then with the second, and so on. Stops when the
-     * swap-out succeeds, or ends before the failing allocation.
+     * swap-out succeeds, or when the design has not even reached the failing allocation.
      */
-    private void failEachAllocationInTurn(Pfn page, boolean laterOnesFailToo) {
-        for (int nth = 1; nth <= MOST_FAILURES; nth++) {
-            Op.Alloc failing = new Op.Alloc(nth, laterOnesFailToo);
+    private void failEachAllocationInTurn(Pfn page, boolean laterAllocationsFailToo) {
+        for (int nth = 1; nth <= MAX_FAILURES; nth++) {
+            Op.Alloc failing = new Op.Alloc(nth, laterAllocationsFailToo);
             boolean reachedGoal = run.reach(goals.swapOut(page, () -> failing));
             if (reachedGoal || run.twin().implementation().allocations() < nth) {
                 return;
@@ -351,8 +366,9 @@ public final class StressRun {
     private void takeRandomBursts() {
         int maxBursts = size.fillsSwap() ? 1 : 4;
         for (int bursts = random.nextInt(maxBursts + 1); bursts > 0 && !run.isOver(); bursts--) {
-            Neighbourhood near =
-                    Neighbourhood.of(run.machine(), Va.of(rangeStart + random.nextInt(size.pages())), random);
+            Va centre = Va.of(rangeStart + random.nextInt(size.pages()));
+            // The generator draws the arguments of its steps only from this neighbourhood.
+            Neighbourhood near = Neighbourhood.of(run.machine(), centre, random);
             new Generator(size.preset(), near::valuesOf)
                     .randomRun(random.nextLong(), run::allows)
                     .take(run, STEPS_PER_BURST, /* testsRejections= */ false);
@@ -366,15 +382,15 @@ public final class StressRun {
     /** Drains the pages of every process, and then ends any swapoff. {@code isLast} marks the run's last round. */
     private void drain(Drain drain, boolean isLast) {
         SwapDeviceId device = random.pick(bounds.deviceIds());
-        boolean swapoff = drain == Drain.SWAPOFF && size.fillsSwap() && cleanup.call(new Swapoff(device));
-        // The final cleanup would unmap resident memory in one call, so the last round drains all of it piece by piece.
-        // A run that fills swap does not need this, because the cleanup reads swap back page by page.
+        boolean hasBegunSwapoff = drain == Drain.SWAPOFF && size.fillsSwap() && cleanup.call(new Swapoff(device));
+        // The last round frees all resident memory piece by piece, because the final cleanup would free it in a single
+        // call. A run that fills swap does not need this, because the cleanup reads swap back page by page.
         boolean emptiesMemory = !size.fillsSwap() && isLast;
         // Discarding all of swap would leave no saved tags to read back and check.
         boolean leavesPagesToRead = size.fillsSwap() && drain == Drain.DISCARD;
         // Swap is drained page by page, and memory by whole contpte blocks.
         int pagesPerUnit = size.fillsSwap() ? 1 : bounds.contPtes();
-        boolean drainsEverything = swapoff || emptiesMemory || (!leavesPagesToRead && random.oneIn(3));
+        boolean drainsEverything = hasBegunSwapoff || emptiesMemory || (!leavesPagesToRead && random.oneIn(3));
         for (Va va : addressesToDrain(pagesPerUnit, drainsEverything)) {
             for (MmId mm : run.machine().mms().keys()) {
                 if (run.isOver()) {
@@ -394,6 +410,7 @@ public final class StressRun {
         cleanup.endSwapoff();
     }
 
+    /** Releases the freed swap slots that still wait in the slot cache. */
     private void flushSlotCache() {
         run.machine().slots().forEach((id, slot) -> {
             if (slot.state() == SlotState.IN_SLOT_CACHE) {
@@ -411,6 +428,7 @@ public final class StressRun {
         if (hasDynamicTagStorage && round % ROUNDS_PER_FULL_TEARDOWN == 0) {
             freeEverything();
             cleanup.reuseTagStorage(block -> true);
+            // freeEverything() has also removed the parent's mapping, which the next round needs.
             cleanup.call(mmap(Va.of(rangeStart), size.pages()));
         } else {
             cleanup.reuseTagStorage(block -> random.oneIn(3));
@@ -433,7 +451,10 @@ public final class StressRun {
         }
     }
 
-    /** The aligned addresses in rising, falling or random order: all, or about half of them. */
+    /**
+     * Divides the address space into units of {@code pagesPerUnit} pages, and lists the first address of every unit, or
+     * of about half of the units. The list is in rising, falling or random order.
+     */
     private List<Va> addressesToDrain(int pagesPerUnit, boolean everything) {
         List<Va> addresses = new ArrayList<>();
         for (int va = 0; va + pagesPerUnit <= bounds.vas(); va += pagesPerUnit) {
@@ -460,6 +481,8 @@ public final class StressRun {
             cleanup.finishCalls();
         } else if (hasAnyPte(mm, va, pages)) {
             if (pages > 1 && !random.oneIn(4)) {
+                // Sometimes make the PTEs clean and old first, so that the hardware's updates can race with the
+                // discard.
                 run.reach(goals.perhapsClean(mm, va));
                 // Discard one page first, which breaks up its contpte block or folio.
                 cleanup.discard(mm, va.plus(random.nextInt(pages)), 1);
@@ -471,9 +494,11 @@ public final class StressRun {
     private boolean hasAnyPte(MmId mm, Va first, int pages) {
         return run.machine().mm(mm).firstPopulated(first, first.plus(pages - 1)) != null;
     }
+
     /** Drains one page of a run that fills swap. If all frames are in use, it first frees them. */
     private void drainSwap(Drain drain, MmId mm, Va va) {
-        if (run.machine().folios().size() == bounds.pages()) {
+        boolean areAllFramesInUse = run.machine().folios().size() == bounds.pages();
+        if (areAllFramesInUse) {
             cleanup.discardResidentPages();
         }
         switch (drain) {
@@ -483,6 +508,7 @@ public final class StressRun {
             case SWAPOFF -> {
                 SlotId slot = KernelGoals.slotAt(run.machine(), mm, va);
                 if (slot != null && run.machine().deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF) {
+                    // Bring the page back from swap, as try_to_unuse() does.
                     run.reach(goals.unuse(mm, va));
                 }
             }
