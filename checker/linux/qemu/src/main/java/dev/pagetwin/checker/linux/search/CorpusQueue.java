@@ -14,9 +14,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides which transition of the {@link Corpus} a {@link Source} derives its next test from. Each source has a queue
- * of its own. A {@link Transition} is one tested call in one state of memory. Each time the queue returns a transition,
- * that transition has had a <em>turn</em>.
+ * Chooses the earlier test from which a {@link Source}, a generator of tests, derives its next test. The earlier tests
+ * are the {@link Transition}s of the {@link Corpus}, each one call in one state of memory. Each source has a queue of its
+ * own. Each time the queue returns a transition, that transition has had a <em>turn</em>.
  *
  * <p>The queue alternates between two ways to choose:
  *
@@ -26,22 +26,28 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       group. Without this, a hunk of the patch that most calls run would crowd out a hunk that few calls run.
  * </ol>
  *
- * <p>Transitions that are further from the patch than {@link Corpus#maxUsefulDistance} get no turn.
+ * <p>A transition's {@link Distance} says how near its call came to the patch: it ran changed code, only entered a
+ * changed function, or did neither. Transitions that are further away than {@link Corpus#maxUsefulDistance} get no turn.
+ * A state consists of a <em>start state</em>, which has <em>values</em> such as {@code folio=pmd}, and the calls made
+ * after it. An <em>entry</em> is a transition that the corpus has kept because something about it was new.
  */
 public final class CorpusQueue {
-    /** Programs that cost fewer steps of the budget than this count as equally cheap. */
+    /** Programs that cost fewer steps than this count as equally cheap. A step is the unit of the search's budget. */
     private static final int CHEAP_STEPS = 8;
 
     /** The penalty for each degree of {@link Distance} from the patch. It outweighs all other terms. */
     private static final int PENALTY_PER_DISTANCE = Short.MAX_VALUE;
 
-    /** What each earlier call of a state adds to {@link Transition#size}. */
+    /**
+     * {@link Transition#size} measures how complex a state is. Each call after the start state adds this much, and each
+     * non-default value adds 1.
+     */
     private static final int SIZE_PER_CALL = 2;
 
     /** The penalty for a program whose results the specification does not judge. */
     private static final int PENALTY_IF_UNCHECKED = 2;
 
-    /** The bonus for a transition in which the unpatched kernel behaves otherwise. */
+    /** A negative penalty, which favours a transition in which the kernel without the patch behaves differently. */
     private static final int PENALTY_IF_BASE_DIFFERS = -2;
 
     /**
@@ -61,12 +67,12 @@ public final class CorpusQueue {
     private record AtDistance(Distance distance) implements Group {}
 
     /**
-     * The transitions that ran the same piece of changed code, or took a changed branch the same way; see
-     * {@link Reach#sites}.
+     * The transitions that share a <em>site</em>. A site is a number that stands for a piece of changed code that ran,
+     * or for one outcome of a changed branch; see {@link Reach#sites}.
      */
     private record AtSite(int site) implements Group {}
 
-    /** The transitions that have the same {@link Reach#path} through the patch. */
+    /** The transitions that have exactly the same sites. {@code path} is a hash of these sites. */
     private record OnPath(Distance distance, int path) implements Group {}
 
     /** An entry of the corpus, with the groups that it belongs to and the number of turns that it has had. */
@@ -94,7 +100,7 @@ public final class CorpusQueue {
     private final Predicate<Transition> wanted;
 
     private final int maxTurns;
-    /** The wanted entries that have turns left. */
+    /** The wanted entries that have had fewer than {@link #maxTurns} turns. */
     private final List<Item> items = new ArrayList<>();
 
     private final Map<Group, List<Item>> itemsByGroup = new LinkedHashMap<>();
@@ -104,7 +110,7 @@ public final class CorpusQueue {
     /** How many entries of the corpus this queue has seen. */
     private int entriesRead;
 
-    /** Whether the next turn chooses in the second of the two ways; see the class comment. */
+    /** Whether the next turn goes to the group with the fewest turns, and not to the best of all items. */
     private boolean choosesByGroupNext;
 
     /**
@@ -203,8 +209,8 @@ public final class CorpusQueue {
     }
 
     /**
-     * Returns the members of the group that has had the fewest turns. Only groups within the distance {@code limit}
-     * count. If no group is that near, all items are returned.
+     * Returns the members of the group that has had the fewest turns. A group counts only if its first member is within
+     * the distance {@code limit}. If no group counts, all items are returned.
      */
     private List<Item> leastServedGroup(Distance limit) {
         List<Item> leastServed = items;
@@ -260,7 +266,7 @@ public final class CorpusQueue {
      * Rates an item; the lowest penalty comes first. Apart from the constants above, each of these adds 1:
      *
      * <ul>
-     *   <li>each step of {@link Corpus.Entry#rank}, which is 0 for the most novel entries;
+     *   <li>each point of the entry's {@link Corpus.Entry#rank}, which is 0 for the most novel entries;
      *   <li>each turn that the item has had;
      *   <li>each earlier call in its state, and every two non-default values of its start state;
      *   <li>each doubling of the cost of its program;
@@ -275,6 +281,8 @@ public final class CorpusQueue {
         penalty += item.size / SIZE_PER_CALL;
         penalty += bitLength(transition.steps() / CHEAP_STEPS);
         penalty += bitLength(turnsByCallType[transition.move().type().ordinal()]);
+        // An UNCHECKED program is less useful, since the specification does not judge its results. An entry of the best
+        // rank is spared this penalty.
         boolean hasBestRank = item.entry.rank() == 0;
         if (!hasBestRank && transition.program().setup().has(Arg.UNCHECKED)) {
             penalty += PENALTY_IF_UNCHECKED;
@@ -286,7 +294,7 @@ public final class CorpusQueue {
     }
 
     /** A rough binary logarithm: 0 for 0, 1 for 1, 2 for 2 and 3, and so on. */
-    private static int bitLength(int ratio) {
-        return Integer.SIZE - Integer.numberOfLeadingZeros(ratio);
+    private static int bitLength(int number) {
+        return Integer.SIZE - Integer.numberOfLeadingZeros(number);
     }
 }

@@ -20,17 +20,19 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A priority queue of the states in which the patched kernel differs from the base, the kernel without the patch.
+ * A priority queue of the states of memory in which the patched kernel differs from the base, the kernel without the
+ * patch. A {@link State} is a <em>start state</em>, which is a prepared mapping, and the calls made after it. Such a
+ * call is a {@link Move}. A start state has <em>values</em>, such as {@code folio=pmd}. A <em>fact</em> is one property
+ * of a page, such as a flag. A <em>difference</em> is the list of the facts that only one of the kernels has.
  *
- * <p>A difference, such as a page flag that only one kernel sets, is not yet a bug. To find out whether it does harm,
- * the search <em>follows</em> the state: it makes further calls there, and reads the pages back. If the pages still
- * differ after such a call, the new state is queued too. The calls made since the kernels first differed are a
- * <em>chain</em>. A <em>turn</em> is one job that follows one state.
+ * <p>A difference is not yet a bug. To find out whether it does harm, the search <em>follows</em> the state: it makes
+ * further calls there, and reads the pages back. If the pages still differ after one of these calls, the new state is
+ * queued too. The calls made since the kernels first differed are a <em>chain</em>. A <em>turn</em> is one job that
+ * follows one state.
  *
- * <p>There are far more such states than a budget can follow, so they are ordered by what is new about them; see
- * {@link Rank}. Each state gets a <em>penalty</em> from its rank, its cost and its earlier turns, and the lowest goes
- * first. A difference is described by the <em>facts</em> about the pages, such as a flag, that only one of the kernels
- * has.
+ * <p>There are far more differing states than the search can follow. So each state gets a {@link Rank}, which says what
+ * is new about it. The rank, the state's cost and its earlier turns add up to a <em>penalty</em>, and the state with
+ * the lowest penalty goes first.
  *
  * <p>Each state is also put into a second queue. There it waits to be checked against the <em>paging rules</em>, which
  * are the rules on reclaim and mlock.
@@ -45,31 +47,31 @@ public final class DifferingStates {
     /** Added to a state's penalty for each turn that it has had. */
     private static final int PENALTY_PER_TURN = 4;
 
-    /**
-     * A start state is described by values such as {@code folio=pmd}. This many non-default values add 1 to the
-     * penalty, since an unusual value may hide the harm.
-     */
+    /** This many non-default values in a start state add 1 to the penalty, since an unusual value may hide the harm. */
     private static final int UNUSUAL_VALUES_PER_PENALTY = 4;
 
-    /** Each doubling of a program's cost, from this many steps of the budget, adds 1 to the penalty. */
+    /**
+     * A program that costs fewer steps (the unit of the search's budget) has no penalty for its cost. From here on,
+     * each doubling of the cost adds 1.
+     */
     private static final int CHEAP_STEPS = 8;
 
     /** What a differing state was the first to show. The most promising comes first. */
     private enum Rank {
         /** No earlier state differed in exactly these facts. */
         NEW_DIFFERENCE,
-        /** A known difference, with a further fact about the pages. */
+        /** The difference is known, but the pages of the base have a fact that has not yet occurred with it. */
         NEW_FACT,
-        /** A known difference, with another value of the start state. */
+        /** The difference is known, but the start state has a value that has not yet occurred with it. */
         NEW_VALUE,
-        /** Only the combination of the VMAs and the pages of both kernels is new. */
+        /** Only the exact pair of states is new: the VMAs and pages of the patched kernel, and the base's pages. */
         NEW_PAIR
     }
 
     /**
      * A state in which the kernels differ, and in which further calls are to be made.
      *
-     * @param differing the facts in which its pages differ. Empty if only a result, a VMA or a counter does.
+     * @param differing the difference of its pages. Empty if only a call's result, a VMA or a counter differs.
      * @param calls how many calls its chain has made since the kernels first differed
      * @param isFirst whether no earlier differing state had this difference
      */
@@ -105,7 +107,10 @@ public final class DifferingStates {
 
     /** Every state that has ever been queued for a turn. */
     private final Map<State, DifferingState> byState = new HashMap<>();
-    /** A feature, such as a fact or a value of the start state, that has occurred with a difference. */
+    /**
+     * A <em>feature</em> that has occurred together with a difference. A feature is anything that can earn a state a
+     * {@link Rank}, such as a fact or a value, written as text.
+     */
     private record SeenFeature(List<String> differing, String feature) {}
 
     /** What the differing states so far have shown. A state is ranked by what it adds to this set. */
@@ -113,8 +118,8 @@ public final class DifferingStates {
     /** See {@link #causes()}. */
     private final List<DifferingState> causes = new ArrayList<>();
 
-    /** For each difference, the moves (calls) after which the kernels differed in other facts than before. */
-    private final Map<List<String>, Set<Move>> movesByChangedDifference = new HashMap<>();
+    /** For each difference, the moves that have turned it into another difference. */
+    private final Map<List<String>, Set<Move>> movesChangingDifference = new HashMap<>();
 
     /** The differing states in which at least one further call has been made and read back. */
     private final Set<State> followed = new HashSet<>();
@@ -125,15 +130,16 @@ public final class DifferingStates {
     private int longestChain;
 
     /**
-     * Queues a state whose pages differ, unless nothing about it is new. A state at the end of a chain of full length
-     * is only queued for the paging rules.
+     * Queues a state whose pages differ, unless nothing about it is new. If its chain has reached {@link
+     * #MAX_CHAIN_CALLS}, the state is not followed further, and is queued only for the paging rules.
      */
     void add(PageDifference difference) {
         State state = difference.after();
-        // The state before the last call, if the kernels differed there already. This state then continues its chain.
+        // If the kernels differed before the last call already, this state continues the chain of that earlier state.
+        // Otherwise "earlier" is null. depth() is the number of calls after the start state.
         DifferingState earlier = state.depth() == 0 ? null : byState.get(state.before());
         if (earlier != null && !earlier.differing.equals(difference.differing())) {
-            movesByChangedDifference
+            movesChangingDifference
                     .computeIfAbsent(earlier.differing, absent -> new LinkedHashSet<>())
                     .add(state.last());
         }
@@ -144,11 +150,12 @@ public final class DifferingStates {
         }
         Rank rank = recordAndRank(difference);
         if (rank == null) {
+            // Nothing about this state is new.
             return;
         }
         queueForPagingRules(state, rank);
         DifferingState candidate =
-                new DifferingState(state, difference.differing(), calls, rank == Rank.NEW_DIFFERENCE);
+                new DifferingState(state, difference.differing(), calls, /* isFirst= */ rank == Rank.NEW_DIFFERENCE);
         enqueue(candidate, penalty(difference, rank, calls));
         boolean startsChain = calls == 0;
         if (startsChain && (rank == Rank.NEW_DIFFERENCE || rank == Rank.NEW_FACT)) {
@@ -186,7 +193,7 @@ public final class DifferingStates {
      * its pages agree. A wrong flag of a VMA, for example, may reach the pages only with a later call.
      */
     void addFirstOfObservable(State state) {
-        enqueue(new DifferingState(state, List.of(), /* calls= */ 0, /* isFirst= */ true), /* penalty= */ 0);
+        enqueue(new DifferingState(state, /* differing= */ List.of(), /* calls= */ 0, /* isFirst= */ true), /* penalty= */ 0);
     }
 
     /** Queues a state for a turn, unless it has been queued before. */
@@ -202,12 +209,14 @@ public final class DifferingStates {
      */
     private @Nullable Rank recordAndRank(PageDifference difference) {
         List<String> differing = difference.differing();
-        // Each rank has a list of features. The state earns the rank if at least one of those features is new.
+        // Each rank has a list of features, and the state earns the rank if one of them is new. ofBase() lists the
+        // facts of the base's pages, and key() is a digest of the states of both kernels.
         Map<Rank, List<?>> features = Map.of(
                 Rank.NEW_DIFFERENCE, List.of(differing),
                 Rank.NEW_FACT, difference.ofBase(),
                 Rank.NEW_VALUE, difference.after().start().values(),
                 Rank.NEW_PAIR, List.of(difference.key()));
+        // The loop goes on after the best rank is found, since every feature must be recorded.
         Rank best = null;
         for (Rank rank : Rank.values()) {
             for (Object feature : features.getOrDefault(rank, List.of())) {
@@ -221,8 +230,8 @@ public final class DifferingStates {
     }
 
     /**
-     * Returns the states whose last call first made the pages differ, with a new difference or a new fact. The list
-     * only grows.
+     * Returns the states that begin a chain and have one of the two best ranks. The last call of each has caused its
+     * difference. The list only grows.
      */
     public List<DifferingState> causes() {
         return causes;
@@ -233,13 +242,13 @@ public final class DifferingStates {
      * differing facts.
      */
     public Set<Move> actingOn(List<String> differing) {
-        return movesByChangedDifference.getOrDefault(differing, Set.of());
+        return movesChangingDifference.getOrDefault(differing, Set.of());
     }
 
     /**
-     * Plans a turn for the most promising state. The state returns to the queue at {@link #endTurn}, with a higher
-     * penalty. A state leaves the queue for good when it has no call left, or after one turn if its pages do not
-     * differ.
+     * Plans a turn for the state with the lowest penalty. {@link #endTurn} later puts the state back into the queue,
+     * with a higher penalty. A state is dropped if no call is left to make in it. A state whose pages do not differ
+     * gets only one turn.
      *
      * @param calls chooses the calls of a turn
      * @return null if no differing state has a call left
@@ -276,7 +285,7 @@ public final class DifferingStates {
             Transition transition = tested.transition();
             DifferingState candidate = byState.get(transition.from());
             boolean isReadBack = transition.result() == Result.PASSED || transition.result() == Result.COMPARED;
-            // Plain: without an injected failure. Idle: the transition made no call of its own.
+            // A plain transition has no injected failure. An idle transition makes no call of its own.
             if (candidate != null && isReadBack && transition.plain() && !transition.idle()) {
                 followed.add(candidate.state);
                 chainEnds.add(transition.after());

@@ -31,10 +31,16 @@ import java.util.function.BiConsumer;
  *
  * <ul>
  *   <li>the cheapest transition that took it;
- *   <li>if the path ran new code, each transition with a new <em>feature</em>, which is a value of the start state or a
- *       type of call. One transition is not enough, since a bug may show only in some states or calls;
+ *   <li>if the path was the first to run some instruction, each transition that brings a new <em>feature</em> to the
+ *       path. A feature is a type of call, or a value of the state's initial mapping, such as {@code folio=pmd}. One
+ *       transition is not enough, since a bug may show only with some features;
  *   <li>the first saved counterexample that took it.
  * </ul>
+ *
+ * <p>The {@link Scheduler} passes the result of each job to {@link #take}, and {@link #build} finally returns the index.
+ * Cost is measured in <em>steps</em>, the unit of the search's budget. An <em>idle</em> transition has no call of its
+ * own; it only builds its state and reads it back. {@link Code} is a set of instructions, and {@link Code#path} is a
+ * hash of that set. The index stores a transition as a <em>program</em>: the {@link State} that ends with its call.
  */
 public final class IndexBuilder implements Scheduler.Listener {
     /** Once a function has this many paths, a further one is kept only if it runs new instructions. */
@@ -46,10 +52,10 @@ public final class IndexBuilder implements Scheduler.Listener {
      */
     private static final long UNCHECKED_COST = 1L << 32;
 
-    /** The added cost of a transition with an injected failure. */
+    /** The added cost of a transition with an injected failure. Such a transition is worse than any unjudged one. */
     private static final long INJECTED_COST = 2 * UNCHECKED_COST;
 
-    /** The added cost of an idle transition, which has no call of its own. */
+    /** The added cost of an idle transition, which is worse than all other kinds. */
     private static final long IDLE_COST = 4 * UNCHECKED_COST;
 
     /**
@@ -65,10 +71,13 @@ public final class IndexBuilder implements Scheduler.Listener {
                     + (transition.move().injected() ? INJECTED_COST : 0)
                     + (transition.program().uses(Arg.UNCHECKED) ? UNCHECKED_COST : 0);
             BitSet features = new BitSet();
+            // Only an ordinary transition has features. The first bits stand for the values, and the rest for the
+            // types.
             if (penalty == 0) {
                 transition.from().start().values().forEach(value -> features.set(value.id()));
                 features.set(Dimension.VALUES.size() + transition.move().type().ordinal());
             }
+            // size() measures how complex the state is, so that the simpler of two states is cheaper.
             long cost = penalty + transition.steps() + transition.size();
             return new Candidate(transition.from().then(transition.move()), transition.idle(), cost, features);
         }
@@ -136,6 +145,7 @@ public final class IndexBuilder implements Scheduler.Listener {
         this.stop = stop;
     }
 
+    /** Whether the search is to stop. */
     @Override
     public boolean requested() {
         return stop.requested();
@@ -146,6 +156,10 @@ public final class IndexBuilder implements Scheduler.Listener {
         progress.at("indexing the base, once", spent, budget);
     }
 
+    /**
+     * Records the failures, transitions and replayed counterexamples of one job. Returns the further steps that this
+     * has cost.
+     */
     @Override
     public long take(Strategy strategy, JobResult result) {
         for (JobResult.Failed failed : result.failures()) {
@@ -161,9 +175,8 @@ public final class IndexBuilder implements Scheduler.Listener {
         }
         for (JobResult.Replayed file : result.replayed()) {
             if (file.end() == ReplayEnd.COMPLETED) {
-                forEachFunction(
-                        file.code(),
-                        (tests, code) -> tests.counterexamples.putIfAbsent(code.path(), passingCounterexamples.size()));
+                int position = passingCounterexamples.size();
+                forEachFunction(file.code(), (tests, code) -> tests.counterexamples.putIfAbsent(code.path(), position));
                 passingCounterexamples.add(file.name());
             }
         }
@@ -173,13 +186,14 @@ public final class IndexBuilder implements Scheduler.Listener {
 
     /** Splits code by function, and passes each part to {@code action}, with the tests of its function. */
     private void forEachFunction(Code code, BiConsumer<FunctionTests, Code> action) {
-        // The bounds are the start and the end of each stretch of instructions that ran, in turn.
+        // The array holds pairs of instruction numbers: the start and the end of each stretch that ran.
         int[] bounds = code.bounds();
         int function = 0;
         for (int i = 0; i < bounds.length; i += 2) {
             int stretchStart = bounds[i];
             int stretchEnd = bounds[i + 1];
-            // Never go back, so that a function with several stretches is passed only once.
+            // Go to the function in which this stretch starts, unless that function has been handled already. partOf()
+            // below returns all stretches of a function at once.
             function = Math.max(function, functionAt(stretchStart));
             while (function < functions.size() && functionStarts[function] < stretchEnd) {
                 FunctionTests tests = testsByFunction.computeIfAbsent(function, absent -> new FunctionTests());
@@ -204,7 +218,8 @@ public final class IndexBuilder implements Scheduler.Listener {
         FunctionPath path = paths.get(code.path());
         if (path == null) {
             boolean newCode = markRun(code, candidate);
-            // An idle transition joins the paths of many calls, so it counts only for new instructions.
+            // A new path without new instructions is dropped if the function has enough paths. It is also dropped for
+            // an idle transition, whose "path" is only the union of the paths of many calls.
             if (!newCode && (candidate.idle || paths.size() >= MAX_PATHS)) {
                 return;
             }
@@ -219,12 +234,15 @@ public final class IndexBuilder implements Scheduler.Listener {
     }
 
     /**
-     * Marks code as run, and returns whether any of it is new. For an idle candidate, new means that no transition has
-     * run it. For any other candidate, earlier runs by idle transitions do not count.
+     * Marks code as run, and returns whether any of it is new.
+     *
+     * <p>For an idle candidate, code is new if no transition at all has run it. For any other candidate, code is also
+     * new if only idle transitions have run it, since a single call is the better test.
      */
     private boolean markRun(Code code, Candidate candidate) {
-        boolean isNew = code.addTo(ranByAnyTransition);
-        return candidate.idle ? isNew : code.addTo(ranByCalls);
+        // addTo() adds the code to a set, and returns whether the set has grown.
+        boolean isNewToAll = code.addTo(ranByAnyTransition);
+        return candidate.idle ? isNewToAll : code.addTo(ranByCalls);
     }
 
     /**
@@ -233,6 +251,7 @@ public final class IndexBuilder implements Scheduler.Listener {
      */
     private static List<State> programsOf(FunctionTests tests) {
         List<FunctionPath> paths = new ArrayList<>(tests.paths.values());
+        // False sorts before true, so the paths that ran new code come first.
         paths.sort(Comparator.comparing((FunctionPath path) -> !path.ranNewCode)
                 .thenComparingLong(path -> path.cheapest.cost));
         List<Candidate> kept = new ArrayList<>();
@@ -245,7 +264,7 @@ public final class IndexBuilder implements Scheduler.Listener {
     /**
      * Returns the index of all results so far.
      *
-     * @param counterexamples the names of all counterexamples of the search. The index refers to them by position.
+     * @param counterexamples the names of all counterexamples of the search
      */
     public Index build(List<String> counterexamples) {
         // Functions share programs, so each program is stored once, and the rows refer to it by number.
@@ -265,6 +284,8 @@ public final class IndexBuilder implements Scheduler.Listener {
         }
         List<String> texts =
                 programNumbers.keySet().stream().map(State::toString).toList();
+        // The rows number only the passing counterexamples. This array maps each of those numbers to a position in the
+        // list of all counterexamples.
         int[] positions = passingCounterexamples.stream()
                 .mapToInt(counterexamples::indexOf)
                 .toArray();

@@ -25,26 +25,29 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Finds out facts about pages that an {@code observe} call of a litmus test cannot read from procfs. A <em>fact</em> is
- * a name with a value, such as a page flag. There are two kinds:
+ * Finds out facts about pages that an {@code observe} call of a litmus test cannot read from procfs. A litmus test is a
+ * short program, and its {@code observe} calls report the states of pages. A <em>fact</em> is a name with a value, such
+ * as a page flag.
  *
- * <ul>
- *   <li>The flags of a page frame that is in the page cache or the swap cache, but is not mapped. See
- *       {@link #readFrames}.
- *   <li>The count and the saved tags of a swap slot, which the QEMU plugin reads from the kernel's memory. See
- *       {@link #readSlots(List)}.
- * </ul>
+ * <p>Two kinds of fact need extra work. {@link #readFrames} finds the flags of a page frame that is in the page cache
+ * or the swap cache, but is not mapped. {@link #readSlots} finds the swap count and the saved MTE tags of a swap slot.
+ * Our QEMU <em>plugin</em> reads these two from the kernel's memory.
  *
- * <p>Runs repeat exactly. So the program runs again up to the {@code observe} call, followed by other calls, the
- * <em>probes</em>. Each probing run checks that it finds the pages as the test's own run did. These runs are made only
- * for facts that the test names.
+ * <p>The guest is deterministic. So the program can run again up to the {@code observe} call, and then make other calls
+ * in its place, the <em>probes</em>. Each of these runs checks that it finds the pages as the test's own run did. The
+ * runs are made only for facts that the test names.
+ *
+ * <p>In the state of a page, {@code present} means that a PTE maps it, and {@code resident} that mincore(2) reports it
+ * as being in memory. The other flags have their names from pagemap and kpageflags.
  */
 final class PageProbes {
 
     /** The pages that one run probes, with at most two calls each. */
     private static final int PAGES_PER_RUN = 512;
 
-    /** A sleep that lets kernel threads such as kswapd finish. The plugin reads nothing while one of them can run. */
+    /**
+     * A sleep that lets kernel threads such as kswapd finish. The plugin reads nothing while any of them is runnable.
+     */
     private static final Call AWAIT_DAEMONS = Call.parse("sleep wait=200000");
 
     private final Worker worker;
@@ -80,6 +83,8 @@ final class PageProbes {
         boolean wantsSlotFacts = named.contains(Answer.SAVED_TAGS) || named.contains(Answer.SWAP_COUNT);
         for (int firstIndex = 0; firstIndex < pages.size(); firstIndex += PAGES_PER_RUN) {
             List<ObservedPage> batch = pages.subList(firstIndex, Math.min(pages.size(), firstIndex + PAGES_PER_RUN));
+            // Probe for an unmapped frame if the test names one of its unknown facts. The slot facts of a page of the
+            // program's file also need the frame, which tells whether the page is in the page cache.
             List<ObservedPage> needingFrame = batch.stream()
                     .filter(ObservedPage::mayHaveUnmappedFrame)
                     .filter(page -> hasUnknownFact(page, named) || (wantsSlotFacts && page.mayBeOnlyInFile()))
@@ -113,9 +118,12 @@ final class PageProbes {
             return;
         }
         Runner runner = worker.tested().runner();
+        // First run: load from each page, and observe it.
         List<Call> loads = new ArrayList<>();
         pages.forEach(page -> loads.addAll(List.of(page.call(CallType.LOAD), observe(page))));
         List<ObservedPage> loaded = pagesOf(run(runner, loads));
+        // Second run: observe each page without a load. Arg.PFN names the frame to report if the page maps none; 0
+        // names no frame.
         List<Call> lookups = new ArrayList<>();
         for (ObservedPage page : loaded) {
             int pfn = page.state().has("present") ? (int) page.frameOrSwapEntry() : 0;
@@ -123,7 +131,7 @@ final class PageProbes {
         }
         List<ObservedPage> frames = pagesOf(run(runner, lookups));
         for (int i = 0; i < frames.size(); i++) {
-            if (loaded.get(i).state().has("present") && isSameAgain(pages.get(i), frames.get(i))) {
+            if (loaded.get(i).state().has("present") && isUnchangedInRerun(pages.get(i), frames.get(i))) {
                 addFrame(pages.get(i), loaded.get(i), frames.get(i));
             }
         }
@@ -141,6 +149,7 @@ final class PageProbes {
             factsOf(page).putAll(frame.frameFacts(/* hasFrame= */ true));
             factsOf(page).put("node", loaded.node());
         } else if (!page.state().has("resident")) {
+            // The load has allocated the frame, so the page had none. For a resident page the facts stay unknown.
             factsOf(page).putAll(page.frameFacts(/* hasFrame= */ false));
         }
     }
@@ -150,14 +159,15 @@ final class PageProbes {
      * {@link #addFrame}.
      */
     private static boolean wasCached(ObservedPage page, PageState loaded, PageState frame) {
-        // mincore() reports a cached page as resident only once it is filled. While it is being read, it is locked.
-        boolean filledOrUnderRead = page.state().has("resident") || frame.has("locked");
+        // mincore() reports a cached page as resident only once its contents are there. While the contents are still
+        // being read from disk, the frame is locked instead.
+        boolean residentOrBeingRead = page.state().has("resident") || frame.has("locked");
         if (page.hasSwapEntry()) {
-            return frame.has("swapcache") && filledOrUnderRead;
+            return frame.has("swapcache") && residentOrBeingRead;
         }
         // A shmem page that fallocate() has allocated is in the page cache, but not yet up to date.
         boolean preallocated = frame.has("swapbacked") && !frame.has("uptodate");
-        return loaded.has("file") && (filledOrUnderRead || preallocated);
+        return loaded.has("file") && (residentOrBeingRead || preallocated);
     }
 
     /**
@@ -177,16 +187,18 @@ final class PageProbes {
                 withSlot.add(page);
             }
         }
-        // The plugin reads nothing while a second CPU could change the kernel's memory.
+        // Arg.CPUS asks for a second CPU. The plugin then reads nothing, since that CPU could change the memory.
         if (withSlot.isEmpty() || program.setup().has(Arg.CPUS)) {
             return;
         }
         Runner usualRunner = worker.tested().runner();
-        // The plugin must know the layout of the kernel's structures. If the usual VM lacks that, another is booted.
-        Vm.Image image = usualRunner.image().readingState(() -> stockLayout(usualRunner));
+        // Get an image of the same kernel for VMs in which the plugin reads the kernel's state. The plugin must know
+        // the layout of the kernel's structures; if the image has no layout, it is taken from the kernel's BTF.
+        Vm.Image image = usualRunner.image().readingState(() -> readLayoutFromBtf(usualRunner));
         if (!image.reads(Layout.Part.SWAP_SLOTS)) {
             return;
         }
+        // If the usual VM already reads the kernel's state, it is used. Otherwise a second VM is booted.
         if (image == usualRunner.image()) {
             readSlotsWithPlugin(withSlot, usualRunner);
         } else {
@@ -218,9 +230,10 @@ final class PageProbes {
             if (state == null) {
                 continue;
             }
+            // Find the page in the plugin's reading. The descriptor is the raw value of the page's PTE.
             AbstractPage found = GuestPages.find(
                     state, page.state(), page.descriptor(), runner.vm().pageSize());
-            if (found != null && isSameAgain(pages.get(i), page)) {
+            if (found != null && isUnchangedInRerun(pages.get(i), page)) {
                 Map<String, String> pageFacts = factsOf(pages.get(i));
                 pageFacts.put(Answer.SWAP_COUNT, Integer.toString(found.swapCount()));
                 if (runner.image().reads(Layout.Part.SAVED_TAGS)) {
@@ -235,6 +248,7 @@ final class PageProbes {
      * does not look.
      */
     private boolean mayBeSwappedShmem(ObservedPage page) {
+        // The program's file is shmem unless the setup asks for a file on a disk or for hugetlb.
         boolean fileIsShmem = !program.setup().has(Arg.FILE) && !program.setup().has(Arg.HUGETLB);
         boolean inPageCache =
                 page.state().has("resident") && Answer.NO.equals(factsOf(page).get("swapcache"));
@@ -251,6 +265,7 @@ final class PageProbes {
      * </ul>
      */
     private boolean mayHaveReclaimedFile() {
+        // An "invisible" call leaves all data and VMAs as they are. That includes the calls that reclaim pages.
         return program.uses(Arg.LIMIT)
                 || program.uses(Arg.RAM)
                 || program.first(observeNumber).calls().stream()
@@ -258,8 +273,11 @@ final class PageProbes {
                         .anyMatch(call -> call.type().invisible() && call.type() != CallType.OBSERVE);
     }
 
-    /** Returns the layout of the kernel's structures that the plugin needs, or none if it cannot be found. */
-    private static Layout stockLayout(Runner runner) {
+    /**
+     * Returns the layout of the kernel's structures, as found in its BTF and symbols, or {@link Layout#NONE} if that
+     * fails. The image caches the result.
+     */
+    private static Layout readLayoutFromBtf(Runner runner) {
         try {
             return runner.image().remembered(Layout.class, () -> StockLayout.read(runner));
         } catch (Unsupported e) {
@@ -268,12 +286,13 @@ final class PageProbes {
         }
     }
 
+    /** Returns the call that reports the state of one page. */
     private static Call observe(ObservedPage page) {
         return page.call(CallType.OBSERVE).with(Arg.VIEW, "each");
     }
 
     /** Whether a further run has found a page as the test's own run did. */
-    private static boolean isSameAgain(ObservedPage page, ObservedPage reobserved) {
+    private static boolean isUnchangedInRerun(ObservedPage page, ObservedPage reobserved) {
         return page.state().pagemap() == reobserved.state().pagemap()
                 && page.state().resident() == reobserved.state().resident();
     }
@@ -287,6 +306,7 @@ final class PageProbes {
         // If the test's own run started from a snapshot, this run must too, since a snapshot can change how a race
         // ends.
         boolean startedFromSnapshot = callsAtSnapshot != 0 && observeNumber > callsAtSnapshot;
+        // pauseAfter() runs the calls up to the snapshot, or restores the snapshot if it exists already.
         boolean isAtSnapshot = startedFromSnapshot
                 && runner.pauseAfter(/* earlier= */ null, program.first(callsAtSnapshot)).paused();
         if (!isAtSnapshot) {

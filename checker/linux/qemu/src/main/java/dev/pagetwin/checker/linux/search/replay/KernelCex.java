@@ -38,9 +38,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A field is a line with a key and a value. The <em>oracle</em> is the check that found the failure. A file may come
  * from anyone, so the parser checks all of it.
  *
+ * <p>A {@link Finding} holds the programs and the failure. Its {@code earlier()} programs are those that run before
+ * the failing program. Most findings have no earlier programs.
+ *
  * @param kernel the kernel's release
  * @param pageSize in bytes
- * @param replay the command that runs it again; it is rebuilt from its options, so that it is safe to paste
+ * @param replay the command line that runs the counterexample again. The constructor rebuilds it from its options, so
+ *     that a hostile file cannot smuggle shell commands into it
  */
 public record KernelCex(String kernel, int pageSize, String replay, Finding finding) {
     /** The first line of the file. */
@@ -50,8 +54,8 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     private static final List<String> PAGE_SIZES = List.of("4096", "16384", "65536");
 
     /**
-     * The field {@code value}: {@code KIND page=N granule=N found=N allowed=N,N}. The limits on digits keep the numbers
-     * from overflowing.
+     * The field {@code value}, which describes a wrong read: {@code KIND page=N granule=N found=N allowed=N,N}. A
+     * granule is the 16 bytes that share one MTE tag. The limits on digits keep the numbers from overflowing.
      */
     private static final Pattern MISMATCH = Pattern.compile(
             "(\\S+) page=(\\d{1,4}) granule=(\\d{1,3}) found=(-?\\d{1,18}) allowed=(-?\\d{1,18}(?:,-?\\d{1,18}){0,255})");
@@ -68,13 +72,16 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         replay = ReplayLine.rebuild(replay);
     }
 
-    /** Whether a text is in this format. The other format of counterexamples lists steps of the specification. */
+    /**
+     * Whether a text is in this format. pagetwin also has another format, for counterexamples of the specification's
+     * steps.
+     */
     public static boolean recognizes(String text) {
         return text.startsWith("cex syscalls");
     }
 
     /**
-     * Returns the arguments of {@code --set} in the replay command.
+     * Returns the kernel settings that the replay command makes with {@code --set}.
      *
      * @throws BadInput if one of them is malformed
      */
@@ -108,16 +115,17 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     }
 
     /**
-     * The line that says what role a program plays in a failure. There is none if the failure has only that program.
+     * Returns the heading for the program at an index, as a list of one line. The heading says what role the program
+     * plays in the failure. The list is empty if the finding has only one program.
      */
     public static List<String> heading(Finding finding, int index) {
         if (finding.earlier().isEmpty()) {
             return List.of();
         }
-        String part = index < finding.earlier().size()
+        String role = index < finding.earlier().size()
                 ? " shows no failure, but the last program needs it:"
                 : " follows in the same boot, and fails:";
-        return List.of("Program " + (index + 1) + part);
+        return List.of("Program " + (index + 1) + role);
     }
 
     /** The setup, and a numbered line for each call. */
@@ -166,7 +174,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
      * @throws BadInput with the file's name, the line, what was found and what was expected
      */
     public static KernelCex parse(String name, String text) {
-        return parse(name, text.lines().toList(), line -> line);
+        return parse(name, text.lines().toList(), IntUnaryOperator.identity());
     }
 
     /**
@@ -179,31 +187,35 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     public static KernelCex parse(String name, List<String> lines, IntUnaryOperator position) {
         Reader reader = new Reader(lines);
         try {
-            reader.field(MAGIC);
+            reader.expect(MAGIC);
             String kernel = reader.field("kernel");
             int pageSize = reader.pageSize();
             String replay = reader.field("replay");
-            reader.field(SEPARATOR);
+            reader.expect(SEPARATOR);
+            // The last program is the failing program, and all programs before it are "earlier".
             List<Program> earlier = new ArrayList<>();
             Program program = reader.program(/* before= */ null);
             while (!reader.isAtEndOfPart()) {
                 earlier.add(program);
                 program = reader.program(program);
             }
-            reader.field(SEPARATOR);
+            reader.expect(SEPARATOR);
             return new KernelCex(kernel, pageSize, replay, new Finding(earlier, program, reader.failure(program)));
         } catch (IllegalArgumentException e) {
             throw new BadInput(name + ":" + position.applyAsInt(reader.line) + ": " + e.getMessage());
         }
     }
 
-    /** A cursor in the lines. Its methods throw {@link IllegalArgumentException}, with {@code line} at the error. */
+    /**
+     * Reads the lines in order. On an error, its methods throw {@link IllegalArgumentException}, and {@link #line} is
+     * then the number of the faulty line.
+     */
     private static final class Reader {
         private final List<String> lines;
 
         /**
-         * The number of lines read. It serves both as the index of the next line, and as the line number in error
-         * messages.
+         * The number of lines read so far. This is the index of the next line, and also the number of the line last
+         * read, counted from 1.
          */
         private int line;
 
@@ -225,10 +237,16 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         String field(String key) {
             String text = peek();
             line++;
+            // The appended spaces make the key match only a whole word, which may also be the whole line.
             if (!(text + " ").startsWith(key + " ")) {
                 throw new IllegalArgumentException("found " + text + ", expected " + key);
             }
             return text.substring(key.length()).strip();
+        }
+
+        /** Reads a line that must start with a marker, and ignores the rest of the line. */
+        void expect(String marker) {
+            field(marker);
         }
 
         int pageSize() {
@@ -264,19 +282,25 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
                 throw new IllegalArgumentException(
                         "found " + setup + ", expected cpus, kmem and ram as in the first setup");
             }
+            // The calls go on until the end of the part, or until the setup line of the next program.
             List<Call> calls = new ArrayList<>();
             while (!isAtEndOfPart() && !peek().strip().startsWith(CallType.SETUP.text())) {
-                calls.add(Call.parse(lines.get(line++).replaceFirst(CALL_NUMBER, "")));
+                String numberedCall = lines.get(line++);
+                calls.add(Call.parse(numberedCall.replaceFirst(CALL_NUMBER, "")));
             }
             Program program = new Program(setup, calls);
             requireDefined(program, setupLine);
             return program;
         }
 
-        /** Refuses the first call that the specification does not define. */
+        /**
+         * Throws if the specification does not define one of the calls. {@code setupLine} is the line number of the
+         * setup.
+         */
         private void requireDefined(Program program, int setupLine) {
             int lineNumber = setupLine;
             Memory memory = Memory.initial(program.setup());
+            // A step is one call, or several calls that race.
             for (Step step : program.steps()) {
                 // The specification computes the next state, or null if it does not define the calls.
                 memory = step.predict(memory);
@@ -293,17 +317,19 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         /** Reads the last part of the file, which describes how {@code program} failed. */
         Failure failure(Program program) {
             Failure.Source source = parseEnum(Failure.Source.values(), field("oracle"));
-            // The title gives the kind, the subject and the rule of the failure.
+            // Only the kind, the subject and the rule of this Failure are used; the title encodes them. The title of a
+            // crash may name the task that crashed, and that name is removed first.
             Failure parsedTitle = Failure.titled(source, Headlines.withoutTask(field("failure")));
             int call = number("call", program.calls().size());
             String message = field("message");
             int amount = source == Failure.Source.LEAK ? number("amount", MAX_LEAK_AMOUNT) : 0;
-            Violation.Mismatch mismatch = call > 0 && peek().startsWith("value") ? mismatch(field("value")) : null;
+            // Call number 0 means that the failure showed before or after the calls, so no read was wrong.
+            boolean hasWrongRead = call > 0 && peek().startsWith("value");
+            Violation.Mismatch mismatch = hasWrongRead ? parseMismatch(field("value")) : null;
             List<String> detailLines = new ArrayList<>();
             while (line < lines.size()) {
                 detailLines.add(peek().replaceFirst(DETAIL_PREFIX, ""));
-                // Check the bar, and go on to the next line.
-                field("|");
+                expect("|");
             }
             // The detail may end in a section with the stacks of racing calls.
             int heading = detailLines.indexOf(Failure.RACE_SECTION);
@@ -320,15 +346,17 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
                     amount,
                     raceStacks,
                     parsedTitle.rule(),
+                    // If the kernel crashed while a file of counters was read, the message names that file.
                     Failure.readCounterFile(message));
         }
 
-        private static Violation.Mismatch mismatch(String text) {
+        private static Violation.Mismatch parseMismatch(String text) {
             if (!MISMATCH.matcher(text).matches()) {
                 throw new IllegalArgumentException(
                         "found " + text + ", expected KIND page=N granule=N found=N allowed=N");
             }
-            // The parts are the kind, the page, the granule, the value found, and the values allowed.
+            // Splitting at each " NAME=" gives the kind, the page, the granule, the value found, and the values
+            // allowed.
             String[] parts = text.split(" \\w+=");
             return new Violation.Mismatch(
                     parseEnum(Violation.Kind.values(), parts[0]),

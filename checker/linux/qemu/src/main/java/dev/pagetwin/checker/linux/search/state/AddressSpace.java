@@ -39,17 +39,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A <em>window</em> is one of the few address ranges, each of the folio's size, to which calls may move the folio;
  * see {@link Mapping}. A program is <em>unchecked</em> if the specification does not define one of its calls, and so
- * does not judge its results. Addresses ({@code va}) are page numbers, and {@code mm} is the number of a process.
+ * does not judge its results. Addresses ({@code va}) are page numbers, and {@code mm} is the number of a process. The
+ * <em>setup</em> is a program's first call, which holds the settings of the whole program.
  */
 public final class AddressSpace {
 
-    /** Accesses use only a part of a folio with more pages than this. */
+    /** In a folio with more pages than this, a test reads and writes only a few sample pages. */
     static final int MAX_ACCESSED_PAGES = 128;
 
     /** How long a program sleeps to let swap I/O finish. The I/O of one folio takes a fraction of this time. */
     private static final int IO_WAIT_MICROSECONDS = 3000;
 
     private final Capabilities kernel;
+    /** Where the folio is mapped at first (page 0), its size in pages, and the first page of each window. */
     private final Mapping mapping;
     /** The calls of the program so far, without its setup call. */
     private final List<Call> calls;
@@ -98,7 +100,7 @@ public final class AddressSpace {
 
     /**
      * Returns the address space after further calls, which may race. If the specification does not define them, the
-     * whole program is tried again as an unchecked one.
+     * whole program is applied again as an unchecked program, in which more calls are allowed.
      *
      * @return null if the calls cannot be made even then, or leave no process alive
      */
@@ -106,7 +108,8 @@ public final class AddressSpace {
         Program added = new Program(memory.setup(), furtherCalls);
         boolean kernelSupportsCalls = kernel.lacks(added) == null;
         Memory after = kernelSupportsCalls ? memory : null;
-        // Apply each step in the specification. Null means that the specification does not define a step.
+        // A step is one call, or several calls that race. predict() returns null if the step is undefined. From then on
+        // "after" stays null, as it does if the kernel lacks a feature.
         for (Step step : added.steps()) {
             after = after == null ? null : step.predict(after);
         }
@@ -135,12 +138,15 @@ public final class AddressSpace {
         return place(move, folio(move.call().mm()));
     }
 
-    /** Places a move as if {@code folio} were all pages of the folio. */
+    /** Returns the call that a move stands for if the folio is taken to be the given range. */
     Call place(Move move, Range folio) {
         return new MovePlacer(mapping, memory, calls).place(move, folio);
     }
 
-    /** Returns where the folio is in a process, by following it through the forks and moves so far. */
+    /**
+     * Returns where the folio is in a process. It starts at page 0; a child inherits its place, and a call such as
+     * mremap can change its place.
+     */
     Range folio(int mm) {
         int[] firstPageByProcess = new int[Memory.PROCESSES];
         for (Call call : calls) {
@@ -174,7 +180,8 @@ public final class AddressSpace {
             windows.add(folio(mm));
             for (int va : mapping.windows()) {
                 Range window = new Range(mm, va, mapping.size());
-                if (samples(window).stream().anyMatch(page -> vma(page).mapped())) {
+                boolean hasVma = samples(window).stream().anyMatch(page -> vma(page).mapped());
+                if (hasVma) {
                     windows.add(window);
                 }
             }
@@ -182,7 +189,10 @@ public final class AddressSpace {
         return List.copyOf(windows);
     }
 
-    /** A call on each stretch of mapped pages of each process, where the specification defines it. */
+    /**
+     * Returns copies of a call, one for each stretch of mapped pages of each process. A copy that the specification
+     * does not define is left out.
+     */
     public List<Call> onEachVma(Call call) {
         return AnyCalls.onAllPages(memory, call);
     }
@@ -200,8 +210,10 @@ public final class AddressSpace {
                 .flatMap(window -> samples(window).stream())
                 .map(this::vma)
                 .toList();
+        // abstracted() drops a page's place in the LRU lists, which would make too many states look different.
         List<Integer> pageHashes =
                 pages.stream().map(page -> page.abstracted().hashCode()).toList();
+        // If the effect of a call does not show in the pages, the call itself must tell the states apart.
         List<String> unobservableCalls = calls.stream()
                 .filter(call -> CallTable.row(call.type()).has(CallRow.Flag.UNOBSERVABLE))
                 .map(Call::toString)
@@ -212,12 +224,13 @@ public final class AddressSpace {
     }
 
     /**
-     * The calls that report the page states, beginning with the folio. With {@code withCounters}, further calls report
-     * the VMAs and the counters.
+     * Returns the calls that report the states of the pages in each window, beginning with the folio. With {@code
+     * withCounters}, further calls report the VMAs of each process and the counters of the system.
      */
     public List<Call> observation(boolean withCounters) {
         CallType last = lastCall().type();
-        // How far swap I/O gets during direct I/O depends on the scheduler, so the observation waits for its end.
+        // Swap I/O that is in flight advances during direct I/O, by an amount that depends on the scheduler. So that
+        // the observation is repeatable, it first waits until that swap I/O has ended.
         boolean afterDirectIo = last == CallType.DIRECT_READ || last == CallType.DIRECT_WRITE;
         List<Call> observing = new ArrayList<>(afterDirectIo ? awaitIo() : List.of());
         windows().forEach(window -> observing.add(on(Call.of(CallType.OBSERVE), window)));
@@ -230,9 +243,11 @@ public final class AddressSpace {
     }
 
     /**
-     * Returns a call that drains the per-CPU LRU batches. move_pages() drains them even if its page is unmapped, so it
-     * is called on an unmapped page between the windows. If move_pages() is not available, the call reads the system's
-     * counters instead. That drains the batches too, but is slower and can hide a leaked page.
+     * Returns a call that drains the per-CPU LRU batches.
+     *
+     * <p>move_pages() drains them even if its page is unmapped. So it is called on the unmapped page after the second
+     * window, where it has no other effect. If move_pages() is not available, the call reads the system's counters
+     * instead. That also drains the batches, but it is slower and can hide a leaked page.
      */
     Call drain() {
         int pageAfterSecondWindow = 2 * mapping.size();
@@ -262,16 +277,16 @@ public final class AddressSpace {
         }
         ranges.forEach(range -> evicting.add(on(Call.of(CallType.PAGEOUT), range)));
         evicting.addAll(awaitIo());
-        // A page stays in the swap cache after asynchronous I/O, and stays mapped if KSM has shared it.
-        // Only a reclaim of the whole cgroup removes such a page.
+        // MADV_PAGEOUT leaves a page in the swap cache if the I/O is asynchronous (SLOW_IO), and leaves it mapped if
+        // KSM has shared it. Only a reclaim of the whole memory cgroup removes the page in these cases.
         boolean mayStayInMemory = memory.setup().has(Arg.SLOW_IO) || hasCalled(CallType.KSM);
         if (mayStayInMemory && kernel.has(Feature.MEMCG)) {
             if (hasCalled(CallType.KSM)) {
                 // Clear the accessed bits, so that reclaim regards the pages as unused.
                 evicting.add(byFirstProcess(CallType.INSPECT).with(Arg.WALK, "clear_refs"));
             }
-            int pages = ranges.stream().mapToInt(Range::len).max().orElse(1);
-            evicting.add(byFirstProcess(CallType.RECLAIM).with(Arg.LEN, pages));
+            int largestRangeLength = ranges.stream().mapToInt(Range::len).max().orElse(1);
+            evicting.add(byFirstProcess(CallType.RECLAIM).with(Arg.LEN, largestRangeLength));
         }
         return evicting;
     }
@@ -301,7 +316,10 @@ public final class AddressSpace {
         return Call.of(type).with(Arg.MM, processes().get(0));
     }
 
-    /** Returns the pages of a window that a test reads and writes: all, or only the {@link #samples} of a large one. */
+    /**
+     * Returns the pages of a window that a test reads and writes. That is the whole window if it is small, and
+     * otherwise only its {@link #samples}.
+     */
     static List<Range> accessed(Range window) {
         return window.len() <= MAX_ACCESSED_PAGES ? List.of(window) : samples(window);
     }

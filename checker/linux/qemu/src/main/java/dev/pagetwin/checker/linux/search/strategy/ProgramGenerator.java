@@ -18,13 +18,15 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Builds one random program that the specification defines and the kernel supports.
  *
  * <ol>
- *   <li>It draws a {@link ProgramShape} and a weight for each type of call. This is swarm testing: each program leaves
- *       out many types and stresses a few, which reaches deep states that a uniform mix would keep undoing.
+ *   <li>It draws a {@link ProgramShape}, the choices that hold for the whole program, and a weight for each type of
+ *       call. This is swarm testing: each program leaves out many types and stresses a few. With a uniform mix, the
+ *       calls would keep undoing each other, and rarely reach an unusual state.
  *   <li>It repeatedly draws a type, and has a {@link CallGenerator} draw the arguments, mostly on the pages of the
  *       previous call. A call that would do nothing is mostly preceded by calls that prepare for it, such as an mmap.
  *   <li>It ends the program with calls that read back the pages that were used.
@@ -33,6 +35,9 @@ import java.util.stream.IntStream;
  * <p>The generator runs the specification alongside, in {@link #memory}. {@link #add} drops each call that is undefined
  * at its place, so the other methods can offer calls without checking them first. {@code dice.oneIn(n)} is true one
  * time in n.
+ *
+ * <p>{@code va} is a page number, and {@code mm} is the number of a process. An <em>access</em> is a call that only
+ * reads or writes memory. A program is <em>unchecked</em> if the specification does not judge what it reads.
  */
 final class ProgramGenerator {
     private static final CallType[] TYPES = CallType.values();
@@ -53,7 +58,7 @@ final class ProgramGenerator {
     /** The specification's state after the calls so far. */
     private Memory memory;
     /** The pages of the last call. The next call tends to use the same pages. */
-    private Range focus = new Range(0, 0, 1);
+    private Range focus = new Range(/* mm= */ 0, /* va= */ 0, /* len= */ 1);
 
     private ProgramGenerator(Call setup, ProgramShape shape, Capabilities kernel, Dice dice) {
         this.kernel = kernel;
@@ -79,7 +84,7 @@ final class ProgramGenerator {
     /** Takes over the calls of the program that is continued. */
     private void beginWith(Program start) {
         for (Call call : start.calls()) {
-            Memory after = new Step(call).predict(memory);
+            Memory after = stateAfter(call);
             if (after == null) {
                 throw new IllegalArgumentException("the start of a program has an undefined call: " + call);
             }
@@ -101,11 +106,15 @@ final class ProgramGenerator {
     }
 
     /**
-     * Adds a drawn call. A call that must fail is sometimes added with its expected error. A call on unmapped pages is
-     * mostly replaced by an mmap. An access that the VMA forbids is often preceded by a call that allows it.
+     * Adds a drawn call, or other calls that are more useful in its place.
+     *
+     * <p>If the call must fail in this state, it is sometimes added with the error that it must return. If its first
+     * page is unmapped, an mmap usually replaces it. If it is an access that the VMA forbids, it is often preceded by a
+     * call that allows the access.
      */
     private void propose(Call call) {
         Call withExpectedError = Errors.expecting(memory, call);
+        // Arg.ERROR is set only if the call must fail.
         if (withExpectedError.has(Arg.ERROR) && dice.oneIn(4)) {
             boolean added = add(withExpectedError);
             if (added) {
@@ -120,8 +129,9 @@ final class ProgramGenerator {
                 return;
             }
             if (forbids(vma, call.type()) && dice.oneIn(2)) {
+                // With its default arguments, the mprotect makes the VMA readable and writable.
                 CallType allowingCall = vma.has(Vma.Flag.GUARD) ? CallType.GUARD_REMOVE : CallType.MPROTECT;
-                add(on(allowingCall, callGenerator().wholeVma(call)));
+                add(callOn(allowingCall, callGenerator().wholeVma(call)));
             }
         }
         addWithPrerequisites(call, vma);
@@ -129,6 +139,7 @@ final class ProgramGenerator {
 
     /** Whether a type of call is an access that the VMA does not permit. */
     private static boolean forbids(Vma vma, CallType type) {
+        // A call writes if it stores data, or if it stores an MTE tag with the instruction STG.
         boolean writes = type.takes(Arg.DATA) || type == CallType.STG || type == CallType.GUEST_STG;
         return type.access() && !vma.permits(writes ? Vma.Flag.WRITE : Vma.Flag.READ);
     }
@@ -149,7 +160,7 @@ final class ProgramGenerator {
             case NUMA_SCAN -> {
                 // NUMA balancing mostly skips a page on the caller's own node, so the pages are first migrated to the
                 // other node.
-                add(on(CallType.MIGRATE, accessed(focus)).with(Arg.NODE, 1));
+                add(callOn(CallType.MIGRATE, accessiblePart(focus)).with(Arg.NODE, 1));
                 add(call);
             }
             case FORK -> {
@@ -157,6 +168,7 @@ final class ProgramGenerator {
                 add(Call.of(CallType.EXIT).with(Arg.MM, call.get(Arg.CHILD)));
                 add(call);
             }
+            // A DMA call writes to a page that an earlier call has pinned.
             case DMA -> addOnPinnedPage(call);
             default -> addOrShorten(call);
         }
@@ -167,7 +179,7 @@ final class ProgramGenerator {
         boolean added = vma.has(Vma.Flag.UFFD_WP) && add(call);
         if (!added) {
             Range registered = dice.oneIn(3) ? callGenerator().wholeVma(call) : call.range();
-            add(on(CallType.UFFD_REGISTER, registered).with(Arg.MODE, "wp"));
+            add(callOn(CallType.UFFD_REGISTER, registered).with(Arg.MODE, "wp"));
             add(call);
         }
     }
@@ -191,36 +203,37 @@ final class ProgramGenerator {
     }
 
     /**
-     * Adds a userfaultfd call that fills {@code range}. Before it come calls that empty the range and register it in
-     * {@code mode}. After it, the range is mostly unregistered again.
+     * Adds a userfaultfd call that fills {@code range}. Before it come calls that empty the range and register it. The
+     * {@code mode} of the registration is {@code missing}, {@code wp}, {@code missing+wp} or {@code minor}.
      */
     private void addUserfaultCall(Call call, Range range, String mode) {
-        if (!supported(call)) {
+        if (!isSupported(call)) {
             return;
         }
         addCallToEmpty(range, call, mode);
         boolean registered =
                 add(callGenerator().on(CallType.UFFD_REGISTER, range).with(Arg.MODE, mode));
         add(call);
+        // A range in write-protect mode stays registered. In the other modes, it is usually unregistered again.
         if (registered && !mode.equals("wp") && !dice.oneIn(3)) {
-            add(on(CallType.UFFD_UNREGISTER, range));
+            add(callOn(CallType.UFFD_UNREGISTER, range));
         }
     }
 
-    /** Mostly adds a call that unmaps the pages of a range, so that {@code userfaultCall} can fill it. */
+    /** Usually adds a call that removes the pages from a range, so that {@code userfaultCall} can fill the range. */
     private void addCallToEmpty(Range range, Call userfaultCall, String mode) {
         boolean anonymous = memory.vma(range.mm(), range.va()).anonymous();
         if (userfaultCall.type() == CallType.UFFD_MOVE && (dice.oneIn(2) || !anonymous)) {
             // The destination becomes a new anonymous VMA, with PROT_MTE if the source has that flag.
             boolean sourceTagged =
                     memory.vma(userfaultCall.mm(), userfaultCall.va()).has(Vma.Flag.MTE);
-            add(on(CallType.MMAP, range).with(Arg.MTE, sourceTagged));
+            add(callOn(CallType.MMAP, range).with(Arg.MTE, sourceTagged));
         } else if (!dice.oneIn(4)) {
             // MADV_REMOVE also drops the pages from the page cache. A minor fault needs them there, so that mode uses
             // MADV_DONTNEED.
-            boolean removed = !mode.equals("minor") && add(on(CallType.REMOVE, range));
+            boolean removed = !mode.equals("minor") && add(callOn(CallType.REMOVE, range));
             if (!removed) {
-                add(on(CallType.DONTNEED, range));
+                add(callOn(CallType.DONTNEED, range));
             }
         }
     }
@@ -238,6 +251,8 @@ final class ProgramGenerator {
             swapOut(focus);
         }
         boolean locksPages = calls.stream().anyMatch(call -> call.type() == CallType.MLOCK);
+        // VMLCK compares the count of locked pages with the specification. For an unchecked program or hugetlb pages,
+        // MUNMAP_ALL is used instead, which unmaps everything.
         CallType accountingCheck = memory.unchecked() || memory.hugetlb() ? CallType.MUNMAP_ALL : CallType.VMLCK;
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
             if (memory.alive(mm)) {
@@ -251,19 +266,20 @@ final class ProgramGenerator {
     }
 
     /**
-     * Adds calls that swap a range out. {@code MADV_PAGEOUT} sees only mapped pages, so a file's pages are mapped
-     * first. It skips shared pages, so a reclaim may follow.
+     * Adds calls that swap a range out. {@code MADV_PAGEOUT} sees only mapped pages, so the pages of a file are mapped
+     * first. {@code MADV_PAGEOUT} also skips shared pages, so a forced reclaim may follow it.
      */
     private void swapOut(Range range) {
+        // The process may have exited, and hugetlb pages cannot be swapped.
         if (!memory.alive(range.mm()) || memory.hugetlb()) {
             return;
         }
         if (memory.vma(range.mm(), range.va()).fileBacked()) {
-            add(on(CallType.POPULATE_READ, range));
+            add(callOn(CallType.POPULATE_READ, range));
         }
-        add(on(CallType.PAGEOUT, range));
+        add(callOn(CallType.PAGEOUT, range));
         if (mayShare && range.len() <= ProgramShape.MAX_ACCESS && dice.oneIn(2)) {
-            add(on(CallType.RECLAIM, range));
+            add(callOn(CallType.RECLAIM, range));
         }
     }
 
@@ -284,35 +300,38 @@ final class ProgramGenerator {
         return touched.get(va) && memory.vma(mm, va).permits(Vma.Flag.READ);
     }
 
-    /** Reads pages back. A KVM guest reads them too, since only it sees the tags of a VMA without {@code PROT_MTE}. */
+    /**
+     * Reads pages back. If the program uses KVM guests, a guest first loads the MTE tags (LDG), since only a guest sees
+     * the tags of a VMA without {@code PROT_MTE}.
+     */
     private void readBack(Range range) {
         if (shape.guests()) {
-            add(on(CallType.GUEST_LDG, range));
+            add(callOn(CallType.GUEST_LDG, range));
         }
-        add(on(CallType.READ, range));
+        add(callOn(CallType.READ, range));
         if (memory.setup().has(Arg.TRACKING)) {
-            // Also ask pagemap which pages userfaultfd write-protects.
-            add(on(CallType.UFFD_PROTECTED, range));
+            // With TRACKING, userfaultfd also write-protects unpopulated pages. Ask pagemap which pages are protected.
+            add(callOn(CallType.UFFD_PROTECTED, range));
         }
     }
 
     /** Appends a call if it is defined and supported, and leaves a process alive. Returns whether it did. */
     private boolean add(Call call) {
-        if (!supported(call)) {
+        if (!isSupported(call)) {
             return false;
         }
-        Memory after = new Step(call).predict(memory);
+        Memory after = stateAfter(call);
         if (after == null || IntStream.range(0, Memory.PROCESSES).noneMatch(after::alive)) {
             return false;
         }
         if (call.type() == CallType.CHECKED_LOAD) {
-            // A checked load compares the pointer's MTE tag with that of the memory. Without PROT_MTE it tests nothing
-            // new.
+            // A checked load compares the pointer's MTE tag with the memory's tag. Without PROT_MTE it is only an
+            // ordinary load, so it is dropped.
             if (!memory.unchecked() && !memory.vma(call.mm(), call.va()).has(Vma.Flag.MTE)) {
                 return false;
             }
-            // The tag is read first, with LDG. A wrong tag is then reported as a wrong tag, and not as a failed tag
-            // check.
+            // Read the memory's tag with LDG first, unless the last call has just done so. If the kernel has lost the
+            // tag, the report then names the wrong tag, which is clearer than a failed tag check.
             Call ldg = call.as(CallType.LDG);
             if (calls.isEmpty() || !calls.get(calls.size() - 1).equals(ldg)) {
                 calls.add(ldg);
@@ -335,20 +354,27 @@ final class ProgramGenerator {
             // After a call that moves pages, the focus mostly follows them.
             boolean followsMove = call.type().takes(Arg.TO) && !dice.oneIn(4);
             focus = followsMove ? call.destination() : call.range();
-            touched.set(focus.va(), accessed(focus).end());
+            touched.set(focus.va(), accessiblePart(focus).end());
         }
     }
 
-    private boolean supported(Call call) {
+    /** Returns the specification's state after one more call, or null if the call is undefined here. */
+    private @Nullable Memory stateAfter(Call call) {
+        return new Step(call).predict(memory);
+    }
+
+    /** Whether the kernel has every feature that a call needs. */
+    private boolean isSupported(Call call) {
         return kernel.lacks(memory.setup(), call) == null;
     }
 
-    /** Returns the start of a range, cut to the most pages that one read or write of this program uses. */
-    private Range accessed(Range range) {
+    /** Returns the first pages of a range, at most as many as one read or write of this program may cover. */
+    private Range accessiblePart(Range range) {
         return new Range(range.mm(), range.va(), Math.min(range.len(), shape.maxAccess()));
     }
 
-    private static Call on(CallType type, Range range) {
+    /** Returns a call on a range, with all other arguments at their defaults. */
+    private static Call callOn(CallType type, Range range) {
         return AddressSpace.on(Call.of(type), range);
     }
 }

@@ -26,17 +26,24 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Chooses moves and states for the sources of the directed search, the {@link VisitSource}s. They share one planner,
- * which remembers what all of them have tried, so that they do not repeat each other.
+ * Chooses the calls and the states of memory that the search tests next. Several generators of tests, the {@link
+ * VisitSource}s, share one planner. The planner remembers what all of them have tried, so that they do not repeat each
+ * other. Its aim is to try each call in states of each kind, while the call still runs the patch.
  *
- * <p>A {@link Move} is a call whose pages are relative to the folio under test, and a {@link Transition} is a move that
- * was made in one state. A {@link Plan} is a state with the moves to make in it; running it is a <em>visit</em>. A
- * <em>value</em> is one property of a start state, such as {@code folio=pmd}. A transition's <em>path</em> is the part
- * of the patch that its call ran. The planner aims to try each move with each value, while the call still runs the
- * patch.
+ * <p>A {@link Move} is a call whose pages are given relative to the folio under test. A {@link State} is a <em>start
+ * state</em>, which is a prepared mapping, and the moves made after it. A start state has one <em>value</em> in each
+ * <em>dimension</em>; for example, {@code folio=pmd} is a value of the dimension {@code folio}.
+ *
+ * <p>A {@link Transition} is a move that was made in one state, and its <em>path</em> is the part of the patch that it
+ * ran. A {@link Plan} is a state with the moves to make in it, and running a plan is a <em>visit</em>. With {@code
+ * Checks.DIRECTED}, a visit reads the pages back only after a call that ran the patch. With {@code Checks.READ_BACK},
+ * it does so after every call. {@code dice.oneIn(n)} is true one time in n.
  */
 final class VisitPlanner {
-    /** A slow call costs about as much as this many others, so it is offered that much less often. */
+    /**
+     * A call that is marked as slow costs about as much as this many other calls. So it is kept only one time in this
+     * many.
+     */
     private static final int SLOWDOWN = 16;
 
     private final Corpus corpus;
@@ -45,7 +52,10 @@ final class VisitPlanner {
     /** For each move, how often it was planned with each value of a start state, by the value's id. */
     private final Map<Move, int[]> triesWithValue = new HashMap<>();
 
-    /** The combinations of a type of call, a backing and a folio size that {@link #variations} has asked for. */
+    /**
+     * The combinations that {@link #variations} has tried of a type of call, a backing (such as anonymous memory or a
+     * file) and a folio size.
+     */
     private final Set<CallOnFolio> triedFolios = new HashSet<>();
     /** A hash of each state that was passed to {@link #markVisited}. */
     private final Set<Integer> visitedStateHashes = new HashSet<>();
@@ -104,19 +114,21 @@ final class VisitPlanner {
         if (!corpus.kernels().hasChangedCode()) {
             return Checks.READ_BACK;
         }
-        // A patch that no call runs may still have changed data that all calls work on. So in that case, one plan in
-        // four reads the pages back after any call.
+        // The patch is unreached if some changed function has not run (FAR), and no call without an injected failure
+        // has run changed code. The patch may still have changed data that all calls work on. So one plan in four then
+        // reads the pages back after every call.
         boolean patchIsUnreached = corpus.maxUsefulDistance() == Distance.FAR && !corpus.plainCallRanPatch();
         return patchIsUnreached && dice.oneIn(4) ? Checks.READ_BACK : wanted;
     }
 
     /**
-     * Plans a transition's move in another state. Sometimes the other process makes the move too. A few further moves
-     * that may reach the patch are added.
+     * Plans a transition's move in another state. Sometimes a different process makes the same move first. A few
+     * further moves that may reach the patch are added.
      */
     Plan repeatIn(State state, Transition transition) {
         List<Move> moves = new ArrayList<>();
-        Move byOtherProcess = transition.move().with(Arg.MM, transition.call().mm() == 0 ? 1 : 0);
+        int otherProcess = transition.call().mm() == 0 ? 1 : 0;
+        Move byOtherProcess = transition.move().with(Arg.MM, otherProcess);
         if (dice.oneIn(3) && alphabet(state).all().contains(byOtherProcess)) {
             moves.add(byOtherProcess);
         }
@@ -139,6 +151,7 @@ final class VisitPlanner {
         List<Value> otherValues = dice.shuffled(Dimension.VALUES);
         otherValues.removeAll(start.values());
         List<Value> chosen = new ArrayList<>();
+        // A search that only builds an index of the kernel's functions does not try further folios.
         Value newFolio = corpus.indexing() ? null : takeUntriedFolio(transition, otherValues);
         if (newFolio != null) {
             chosen.add(newFolio);
@@ -147,9 +160,11 @@ final class VisitPlanner {
 
         List<Plan> plans = new ArrayList<>();
         Move move = transition.move();
-        // The simpler state may have lost the fork that made the move's process, so process 0 makes the move too.
+        // The simpler state may lack the fork that created the move's process. So the move is also planned for process
+        // 0, which needs no fork.
         plans.add(plan(simplerState(transition), List.of(move.with(Arg.MM, 0), move), Checks.DIRECTED));
         for (Value value : chosen) {
+            // vary() returns a valid state like "start" that has the given values, or null if there is none.
             StartState varied = corpus.validStartStates().vary(start, List.of(value));
             if (varied != null) {
                 plans.add(repeatIn(new State(varied, transition.from().moves()), transition));
@@ -184,22 +199,26 @@ final class VisitPlanner {
     }
 
     /**
-     * Returns a transition's state, changed to resemble {@code target}. Each value is adopted with the estimated chance
-     * that the call keeps its path, and only if the state stays valid. The other dimensions keep their values.
+     * Returns a transition's state, with some values of its start state replaced by the values of {@code target}.
+     *
+     * <p>The transition's call should still take the same path in the new state. So each value is adopted at random,
+     * with the chance that the corpus estimates for keeping the path. A value that would make the state invalid is not
+     * adopted.
      */
     State stateTowards(Transition transition, StartState target) {
         StartState start = transition.from().start();
-        List<Value> adoptedValues = dice.shuffled(target.values());
-        adoptedValues.removeIf(value -> !happens(corpus.chanceToKeepPath(transition, value)));
-        // Keep the state's own value in each dimension for which none is adopted.
-        List<Value> keptValues = new ArrayList<>(start.values());
-        keptValues.removeIf(value -> adoptedValues.contains(target.values().get(value.dimension())));
-        // Adopt the values one by one, and skip a value if it conflicts with the values kept so far.
-        for (Value value : adoptedValues) {
-            keptValues.add(value);
-            StartState varied = corpus.validStartStates().vary(start, keptValues);
+        List<Value> drawnValues = dice.shuffled(target.values());
+        drawnValues.removeIf(value -> !happens(corpus.chanceToKeepPath(transition, value)));
+        // requiredValues are the values that the new state must have. At first these are the state's own values, in the
+        // dimensions for which no value of the target was drawn.
+        List<Value> requiredValues = new ArrayList<>(start.values());
+        requiredValues.removeIf(value -> drawnValues.contains(target.values().get(value.dimension())));
+        // Adopt the drawn values one by one. Skip a value if no valid state has it together with the required values.
+        for (Value value : drawnValues) {
+            requiredValues.add(value);
+            StartState varied = corpus.validStartStates().vary(start, requiredValues);
             if (varied == null) {
-                keptValues.remove(value);
+                requiredValues.remove(value);
             } else {
                 start = varied;
             }
@@ -216,16 +235,17 @@ final class VisitPlanner {
      * Chooses up to {@code count} moves that have run changed code in other states, or have entered a changed function.
      */
     List<Move> movesReachingPatch(State state, int count) {
-        // A HIT move has run changed code. A NEAR move has only entered a changed function. Once some call is a HIT,
-        // NEAR moves are offered at most one time in four.
+        // A HIT move has run changed code, and a NEAR move has only entered a changed function. NEAR moves are not
+        // offered once all changed code has run (the useful distance is HIT). If only some changed code has run, they
+        // are offered one time in four.
         boolean hitsOnly = corpus.maxUsefulDistance() == Distance.HIT || (corpus.plainCallRanPatch() && !dice.oneIn(4));
         Distance limit = hitsOnly ? Distance.HIT : Distance.NEAR;
         return leastTriedMoves(state, move -> corpus.distance(move).compareTo(limit) <= 0, count);
     }
 
     /**
-     * Chooses up to {@code count} wanted moves that were planned least often with the values of a state, and counts
-     * them as tried.
+     * Chooses up to {@code count} of the wanted moves that are possible in a state. It prefers the moves that have been
+     * planned least often with the state's values, and counts the chosen moves as planned.
      */
     List<Move> leastTriedMoves(State state, Predicate<Move> wanted, int count) {
         record Rated(Move move, double novelty) {}

@@ -33,7 +33,9 @@ import java.util.stream.Stream;
  * </ol>
  *
  * <p>A unit's {@code first()} and {@code last()} are line numbers, and its depth is the number of blocks around it. A
- * {@code CONTROL} unit is the head of a branch or loop, such as {@code if (x)} or {@code else}.
+ * {@code CONTROL} unit is the head of a branch or loop, such as {@code if (x)} or {@code else}. A unit's {@code words()}
+ * are its tokens, and its {@code names()} are the identifiers among them. The line table maps source lines to
+ * instructions.
  */
 final class LastConditions {
     /** The most files that are searched for the callers of one function. */
@@ -61,7 +63,7 @@ final class LastConditions {
         return ran(function.path(), function.first(), function.last());
     }
 
-    /** The last condition that ran on the way to a line that did not. */
+    /** Returns the last condition that ran on the way to a line that did not run. Empty if no condition is found. */
     Optional<Condition> before(SourceFunction function, int line) {
         List<Unit> units = function.units();
         // The first unit that ends on or after the line, apart from closing braces.
@@ -77,8 +79,8 @@ final class LastConditions {
      * line table cannot show whether {@code f()} ran, because both operands belong to one statement.
      *
      * @param names the variables and functions of interest, such as {@code enabled}
-     * @return the statement on this line, if it ran and one of the names decides whether the line's operands are
-     *     evaluated
+     * @return the statement that covers this line, if the statement ran and one of the names may have made it skip the
+     *     operands on this line; otherwise empty
      */
     Optional<Condition> shortCircuit(SourceFunction function, int line, Set<String> names) {
         List<Unit> units = function.units();
@@ -105,14 +107,17 @@ final class LastConditions {
     }
 
     /**
-     * Finds the first of the names in a unit, then the next {@code &&}, {@code ||} or {@code ?}, and returns the line
-     * of the token after that operator. Returns {@link Integer#MAX_VALUE} if there is no such token.
+     * Returns the first line of a unit whose operands one of the names can cause to be skipped. Returns {@link
+     * Integer#MAX_VALUE} if there is no such line.
+     *
+     * <p>For the name {@code enabled} and the unit {@code if (enabled && f())}, this is the line of {@code f}.
      */
     private int firstSkippableLine(SourceFunction function, Unit unit, Set<String> names) {
         if (Collections.disjoint(names, unit.names())) {
             return Integer.MAX_VALUE;
         }
-        // In a set of names, a field of a struct is written with a leading dot.
+        // Among the tokens on the lines of the unit, go to the first of the names, then to the next &&, || or ?, and
+        // take the token after that operator. A set of names writes a field of a struct with a leading dot.
         return tree.file(function.path()).tokens().stream()
                 .filter(token -> unit.overlaps(token.line(), token.line()))
                 .dropWhile(token -> !names.contains(token.text()) && !names.contains("." + token.text()))
@@ -133,6 +138,7 @@ final class LastConditions {
             return false;
         }
         Stream<Unit> body = function.units().stream().skip(index + 1).takeWhile(unit -> unit.depth() > control.depth());
+        // A statement on the same line as the condition proves nothing, since the two share that line's instructions.
         return body.anyMatch(unit -> unit.first() > control.last() && ran(function.path(), unit.first(), unit.last()));
     }
 
@@ -140,32 +146,34 @@ final class LastConditions {
      * Walks back from the unit at an index to the nearest condition that ran and that can bypass the unit. Such a
      * condition either encloses the unit, or comes before it and jumps away, as {@code if (err) return;} does.
      *
-     * @param followedLabels the labels whose jumps were followed already
+     * @param followedLabels the goto labels whose jumps the search has followed already, so that it does not loop
      */
     private Optional<Condition> searchBackwards(SourceFunction function, int index, Set<String> followedLabels) {
         List<Unit> units = function.units();
         // The depth of the block that the walk is in. It falls as the walk leaves blocks.
         int depth = units.get(index).depth();
-        // True while the walk passes earlier branches of the same "if" or "switch", which are not on the way to the
-        // unit.
+        // Whether the walk is passing an earlier branch of the same "if" or "switch". Execution does not go through
+        // that branch on its way to the unit, so its labels and jumps are ignored.
         boolean inEarlierBranch = false;
         for (int i = index; i > 0; i--) {
             Unit unit = units.get(i);
-            String word = unit.words().get(0);
-            boolean isEnclosingCase = unit.is(Kind.LABEL) && unit.depth() <= depth && word.matches("case|default");
+            String firstWord = unit.words().get(0);
+            boolean isEnclosingCase = unit.is(Kind.LABEL) && unit.depth() <= depth && firstWord.matches("case|default");
             if (isEnclosingCase) {
                 // The code above this label belongs to other cases of the switch.
                 inEarlierBranch = true;
-            } else if (unit.is(Kind.LABEL) && !inEarlierBranch && followedLabels.add(word)) {
+            } else if (unit.is(Kind.LABEL) && !inEarlierBranch && followedLabels.add(firstWord)) {
                 // A goto may lead here, so the condition that guards that goto is a candidate.
-                Optional<Condition> jump = beforeJumps(function, word, followedLabels);
+                Optional<Condition> jump = beforeJumps(function, firstWord, followedLabels);
                 if (jump.isPresent()) {
                     return jump;
                 }
             } else if (unit.is(Kind.CONTROL) && i < index) {
+                // This is the head of a branch or loop, other than the unit at which the walk began.
                 boolean encloses = unit.depth() < depth;
-                if (word.equals("else")) {
-                    // An "else" tests nothing. Stay at the depth of its body, so that its "if" counts as enclosing.
+                if (firstWord.equals("else")) {
+                    // An "else" tests nothing, so the walk goes on to its "if". If the unit is inside this "else", the
+                    // depth is set to that of the "else" body. The "if" is then one level less deep, and encloses.
                     if (encloses) {
                         inEarlierBranch = true;
                         depth = unit.depth() + 1;
@@ -174,7 +182,7 @@ final class LastConditions {
                 }
                 boolean canBypass = encloses || (!inEarlierBranch && jumpsAway(units, i, depth));
                 // The body of a "do" loop always runs.
-                if (canBypass && !word.equals("do") && ran(function.path(), unit.first(), unit.last())) {
+                if (canBypass && !firstWord.equals("do") && ran(function.path(), unit.first(), unit.last())) {
                     return Optional.of(toCondition(function, unit));
                 }
                 if (encloses) {
@@ -202,12 +210,15 @@ final class LastConditions {
     }
 
     /**
-     * Whether the body of the branch at index {@code control} jumps past the later code at {@code depth}. If the branch
-     * is at that same depth, any jump counts, also {@code break} and {@code continue}. If it is deeper, these two may
-     * only leave an inner loop, so just {@code return} and {@code goto} count.
+     * Whether a branch has a jump that skips the code after the branch, as in {@code if (err) return;}. {@code control}
+     * is the index of the branch's head, and {@code depth} is the depth of that later code.
+     *
+     * <p>If the branch is at the same depth as the later code, any jump counts. If the branch is deeper, a {@code
+     * break} or {@code continue} may only leave an inner loop, so only {@code return} and {@code goto} count.
      */
     private static boolean jumpsAway(List<Unit> units, int control, int depth) {
         int branchDepth = units.get(control).depth();
+        // Look at the branch's body, and there only at the jumps that no further branch encloses.
         return units.subList(control + 1, units.size()).stream()
                 .takeWhile(unit -> unit.depth() > branchDepth)
                 .filter(unit -> unit.depth() == branchDepth + 1 && unit.jumps())
@@ -236,7 +247,8 @@ final class LastConditions {
                 if (!call.words().contains(callee.name())) {
                     continue;
                 }
-                // The call is in a condition that ran, so an earlier operand must have skipped it.
+                // If the call is in a condition that ran, an earlier operand of that condition must have skipped the
+                // call.
                 if (call.is(Kind.CONTROL) && ran(caller.path(), call.first(), call.last())) {
                     return Optional.of(toCondition(caller, call));
                 }
@@ -254,11 +266,13 @@ final class LastConditions {
      * nearest to the callee.
      */
     private List<SourceFunction> callersOf(SourceFunction callee) {
+        // A local function, such as a static function in a C file, can be called only from its own file.
         List<SourceFile> files =
                 callee.local() ? List.of(tree.file(callee.path())) : tree.mentioning(callee.name(), MAX_FILES);
         return files.stream()
                 .flatMap(file -> file.functions().stream())
                 .filter(caller -> caller.mentions(callee.name()))
+                // False sorts before true, so the callers that were entered come first.
                 .sorted(Comparator.comparing((SourceFunction caller) -> !entered(caller)))
                 .toList();
     }
@@ -280,7 +294,7 @@ final class LastConditions {
         return new Condition(function.path(), control.first(), textOf(function.path(), control), names);
     }
 
-    /** The source of a condition on one line, without comments and braces. */
+    /** Returns the source text of a condition, joined into one line, without comments and outer braces. */
     private String textOf(String path, Unit control) {
         String joinedLines = Lexer.blank(tree.text(path), Lexer.Kind.COMMENT)
                 .lines()

@@ -29,7 +29,12 @@ import java.util.regex.Pattern;
  * </ol>
  *
  * <p>Sets of instructions are bit sets, numbered as in the {@link LineTable}. A {@link Knob} is a run-time setting that
- * the series adds, such as a sysctl.
+ * the series adds, such as a sysctl. The <em>guest</em> is the virtual machine in which the tests run. An
+ * <em>exempt</em> line is reported with the reason why it cannot run, and does not count as untested.
+ *
+ * <p>A hunk is {@code inSource()} if it is in a C or assembly file, and not in a build file. It {@code addsSource()} if
+ * it also does more than delete code. {@code tree.file(path)} is a file after the series, and {@code tree.before(path)}
+ * is the same file before it.
  */
 public final class PatchCoverage {
     /** The paths of documentation, user-space tools and hidden files. */
@@ -46,7 +51,10 @@ public final class PatchCoverage {
     private final Probes probes;
     /** The run-time settings that the series adds. */
     private final List<Knob> knobs;
-    /** What the test run sets: the files of sysfs and the like that it writes, and its kernel parameters. */
+    /**
+     * The names of the settings that the test run makes: the sysfs files and the like that it writes, and its kernel
+     * parameters.
+     */
     private final List<String> settings;
     /** See {@link #changesCode()}. */
     private boolean changesCode;
@@ -93,6 +101,7 @@ public final class PatchCoverage {
     /** Adds the hunks of one changed file, with their probes. */
     private void addHunks(Series.FileChange change) {
         boolean isReadByBuild = tree.inputs().contains(change.path());
+        // A file that looks like documentation is still treated as kernel code if the build has read it.
         if (!isReadByBuild && NOT_KERNEL.matcher(change.path()).matches()) {
             change.hunks().forEach(hunk -> hunks.add(HunkProbes.withoutCode(change, hunk)));
         } else if (SourceFile.isSource(change.path())) {
@@ -126,7 +135,9 @@ public final class PatchCoverage {
             for (HunkProbes hunk : hunks) {
                 boolean hasChangedCode = hunk.inSource() && !hunk.sites().isEmpty();
                 if (hasChangedCode && layout.mattersTo(wordsOfHunk(hunk.path(), hunk.hunk()), tree.options())) {
-                    notes.add(new SourceLine(hunk.path(), hunk.sites().get(0).line()) + " " + layout.advice());
+                    SourceLine firstChangedLine = new SourceLine(hunk.path(), hunk.sites().get(0).line());
+                    notes.add(firstChangedLine + " " + layout.advice());
+                    // One note for each layout is enough.
                     break;
                 }
             }
@@ -134,7 +145,7 @@ public final class PatchCoverage {
         return notes;
     }
 
-    /** The new and old words of a hunk, and the name of its function. */
+    /** Returns the tokens of a hunk's new and old lines, and the name of the function that the hunk is in. */
     private List<String> wordsOfHunk(String path, Series.Hunk hunk) {
         List<String> words = new ArrayList<>(tree.file(path).words(hunk.newFirst(), hunk.newLast()));
         words.addAll(tree.before(path).words(hunk.oldFirst(), hunk.oldLast()));
@@ -161,11 +172,11 @@ public final class PatchCoverage {
      * instructions. The target is then its whole function.
      */
     private Probe searchTarget(HunkProbes hunk) {
-        // The instructions of all lines of the hunk together.
-        Probe own = hunk.anyLine();
-        return own.equals(Probe.OPTIMISED)
+        Probe probeOfAllLines = hunk.anyLine();
+        boolean isOptimisedAway = probeOfAllLines.equals(Probe.OPTIMISED);
+        return isOptimisedAway
                 ? probes.function(tree.file(hunk.path()), hunk.hunk().newFirst())
-                : own;
+                : probeOfAllLines;
     }
 
     /**
@@ -176,14 +187,15 @@ public final class PatchCoverage {
         BitSet added = new BitSet();
         for (HunkProbes hunk : hunks) {
             if (hunk.addsSource()) {
-                hunk.anyLine().addTo(added);
+                Probe probeOfAllLines = hunk.anyLine();
+                probeOfAllLines.addTo(added);
             }
         }
         return added;
     }
 
     /**
-     * The branch instructions of the changed conditions.
+     * Returns the conditional branch instructions of the conditions that the series adds or changes.
      *
      * @throws SetupException if nm or addr2line fails
      */
@@ -216,13 +228,15 @@ public final class PatchCoverage {
     private ChangedLine measureLine(String path, Site site, BitSet executed) {
         String function =
                 tree.functionAt(path, site.line()).map(SourceFunction::name).orElse("");
-        // The compiler has merged a folded line into other code, so it has no instructions of its own. Its probe is
-        // nearby code, and shows only that it may have run.
+        // A line is "folded" if the compiler has merged it into other code. Its probe is then nearby code, which shows
+        // only that the line may have run.
         Status ifReached = site.folded() ? Status.FOLDED : Status.RAN;
         ChangedLine line = new ChangedLine(path, site.line(), function, ifReached, Reason.NONE, /* deleted= */ false);
-        if (!site.probe().built()) {
+        boolean hasInstructions = site.probe().built();
+        if (!hasInstructions) {
             return line.notRun(whyAbsent(path, site));
         }
+        // Reason.NONE means that the line could have run: nothing excuses it.
         return site.probe().ran(executed) ? line : line.notRun(Reason.NONE);
     }
 
@@ -234,23 +248,28 @@ public final class PatchCoverage {
         return site.probe().missing();
     }
 
-    /** The status of each line, given the instructions that ran, and what kept the other lines from running. */
+    /**
+     * Returns the status of each line, given the instructions that ran. The report also has the <em>gaps</em>: groups
+     * of lines that did not run for the same cause.
+     */
     public CoverageReport measure(BitSet executed) {
         GapFinder gapFinder = new GapFinder(tree, table, executed, unsetKnobs());
         Reachability reachability = new Reachability(tree, table, probes, executed, this::isUsedByRun);
         List<HunkCoverage> measured = new ArrayList<>();
         for (HunkCoverage hunk : lines(executed).hunks()) {
-            // A line that an unset knob guards may only seem to have run, so it is marked as not run. Then the lines
-            // that cannot run are exempted.
+            // In "knob && f()", f() shares the instructions of the condition, and so seems to have run even if the knob
+            // is off. Lines behind an unset knob are therefore marked as not run.
             HunkCoverage corrected = hunk.map(line -> gapFinder.isBehindKnob(line) ? line.notRun(Reason.NONE) : line);
+            // Then exempt the lines that cannot run.
             measured.add(corrected.map(line -> exemptIfUnreachable(line, reachability)));
         }
         return new CoverageReport(measured, gapFinder.gaps(measured), knobs);
     }
 
     /**
-     * Whether the run counts as using a sysfs file, a sysctl or the like. A new writable knob always counts, even if
-     * the run does not set it: the user could, so the code behind it is not exempt from testing.
+     * Whether the test run counts as using a setting, such as a sysfs file or a sysctl. The code behind an unused
+     * setting is exempt. A writable knob that the series adds always counts as used: the user could set it, so its code
+     * must be tested.
      */
     private boolean isUsedByRun(KnobDeclaration file) {
         List<String> writableKnobs =
@@ -266,6 +285,7 @@ public final class PatchCoverage {
 
     /** Returns why a line that did not run is exempt: the guest cannot reach it. Empty if it is not exempt. */
     private Optional<Reason> whyUnreachable(ChangedLine line, Reachability reachability) {
+        // The candidates are the lines that never ran, and the lines for which the compiler has left no instruction.
         boolean mayBeExempt = line.status() == Status.NEVER_RAN || line.reason().kind() == Reason.Kind.OPTIMISED;
         if (!mayBeExempt) {
             return Optional.empty();
@@ -276,16 +296,14 @@ public final class PatchCoverage {
             return reachability.whyUnreachable(probeOf(line).instructions());
         }
         Optional<Reason> reason = reachability.whyUnreachable(function);
+        // A function without a caller is normally exempt, but not if the series itself has added it as dead code.
         boolean uncalled = reason.isPresent() && reason.get().kind() == Reason.Kind.NO_CALLER;
         return uncalled && isNewAndUnused(function) ? Optional.empty() : reason;
     }
 
-    /**
-     * Whether the series adds a function and never uses it, not even under an {@code #ifdef}. Such a function counts as
-     * untested, since no test on any machine could run it. An {@code __exit} function never runs in a built-in driver,
-     * and stays exempt.
-     */
+    /** Whether the series adds a function and never uses it, not even under an {@code #ifdef}. */
     private boolean isNewAndUnused(SourceFunction function) {
+        // An __exit function never runs in a built-in driver, so it is no mistake that nothing calls it.
         if (function.signature().words().contains("__exit")) {
             return false;
         }
@@ -305,8 +323,8 @@ public final class PatchCoverage {
     }
 
     /**
-     * Whether the function that held a line of the unpatched kernel still exists. For a line outside any C function,
-     * the answer is true only in an assembly file.
+     * Whether the patched source still has the function that contained a line of the unpatched source. An assembly file
+     * has no C functions, so its lines always give true. Any other line outside a function gives false.
      */
     boolean hasFunctionOf(ChangedLine line) {
         if (line.function().isEmpty()) {

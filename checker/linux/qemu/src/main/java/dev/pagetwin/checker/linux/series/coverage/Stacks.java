@@ -26,17 +26,22 @@ import java.util.stream.Stream;
 /**
  * Translates addresses in a built kernel to source lines, with nm and addr2line.
  *
- * <p>{@link #withLines} adds file and line to the stack frames of a kernel's report, such as
- * {@code unuse_pte+0x1c/0x2a0}. The other methods look up instructions for coverage; these are numbered as by
- * {@link Trace#instruction}.
+ * <p>{@link #withLines} adds file and line to the stack frames of a kernel's report, such as {@code
+ * unuse_pte+0x1c/0x2a0}. The other methods serve the measurement of coverage. There an instruction is identified by a
+ * small number, which {@link Trace#instruction} computes from its address. Consecutive instructions have consecutive
+ * numbers.
  *
- * <p>Because of inlining, one address has a chain of sources: the line of the innermost inlined function, then the line
- * that calls it, and so on out to the function that owns the address.
+ * <p>Because of inlining, one address has a <em>chain</em> of source positions. The first is the line in the innermost
+ * inlined function, the next is the line that calls that function, and so on. The last position is in the function that
+ * owns the address.
  */
 public final class Stacks {
     /**
-     * A line with a stack frame, such as {@code [ 1.5] pc : unuse_pte+0x1c/0x2a0 (P)}. The prefix is the timestamp and
-     * the register. The frame is {@code SYMBOL+OFFSET/SIZE}. All but the symbol and the offset is optional.
+     * A line with a stack frame, such as {@code [ 1.5] pc : unuse_pte+0x1c/0x2a0 (P)}.
+     *
+     * <p>The group {@code prefix} is {@code [ 1.5] pc : }, which is a timestamp and the name of a register. The group
+     * {@code frame} is {@code SYMBOL+OFFSET/SIZE}. A marker such as {@code (P)} may follow. Only the symbol and the
+     * offset are required.
      */
     private static final Pattern FRAME = Pattern.compile("(?m)^(?<prefix>(?:\\[[^]\n]*])? *(?:(?<register>pc|lr) : )?)"
             + "(?<frame>(?<symbol>[A-Za-z_][\\w.]*)\\+0x(?<offset>\\p{XDigit}{1,8})"
@@ -45,27 +50,30 @@ public final class Stacks {
     private static final Pattern PC = Pattern.compile("pc : (\\S+)");
     /**
      * A row of addr2line: {@code 0xADDRESS: FUNCTION at FILE:LINE}, or {@code (inlined by) FUNCTION at FILE:LINE} for
-     * each further source of the same address.
+     * each further position of the same address.
      */
     private static final Pattern ADDR2LINE_ROW = Pattern.compile(
             "(?m)^(?:0x(?<address>\\p{XDigit}+):| \\(inlined by\\)) (?<function>\\S+) at (?<file>\\S+):(?<line>\\d+|\\?)");
     /** The C files of memory management and of file systems. */
     private static final Pattern MM_FILE = Pattern.compile("(mm/|fs/|kernel/fork|arch/arm64/(mm/|kernel/mte)).*\\.c");
 
-    /** A function. Its {@code size} reaches to the next symbol, as in kallsyms. */
+    /**
+     * A function. Its {@code size} is the distance to the next symbol, which is how the kernel computes the size in a
+     * frame.
+     */
     private record Symbol(long address, long size) {
         long end() {
             return address + size;
         }
     }
 
-    /** One link in an address's chain of sources: a line, and the function that it is in. */
-    private record Source(String function, SourceLine line) {}
+    /** One position in an address's chain: a line, and the function that it is in. */
+    private record Position(String function, SourceLine line) {}
 
     private final Build build;
     private final Toolchain tools;
     /** The cache of {@link #symbols()}; empty until its first call. */
-    private final Map<String, List<Symbol>> symbols = new HashMap<>();
+    private final Map<String, List<Symbol>> symbolsByName = new HashMap<>();
 
     /** {@code build} is the kernel that printed the reports. */
     public Stacks(Build build, Toolchain tools) {
@@ -74,18 +82,18 @@ public final class Stacks {
     }
 
     /**
-     * Adds file and line to each frame of a report. Inlined functions get lines of their own, and an ambiguous frame
-     * stays as it is.
+     * Adds file and line to each frame of a report. Each inlined function gets an extra line in the report. A frame
+     * stays as it is if it does not identify exactly one function.
      */
     public String withLines(String report) {
         try {
             Map<Integer, Long> addresses = frameAddresses(report);
-            Map<Long, List<Source>> sources = sourceChains(addresses.values());
+            Map<Long, List<Position>> chains = sourceChains(addresses.values());
             StringBuilder annotated = new StringBuilder();
             Matcher frame = FRAME.matcher(report);
             while (frame.find()) {
                 Long address = addresses.get(frame.start());
-                List<Source> chain = address == null ? null : sources.get(address);
+                List<Position> chain = address == null ? null : chains.get(address);
                 if (chain != null) {
                     frame.appendReplacement(annotated, Matcher.quoteReplacement(annotate(frame, chain)));
                 }
@@ -97,8 +105,12 @@ public final class Stacks {
         }
     }
 
-    /** The address to look up for each frame, by the frame's offset in the report. */
+    /**
+     * Returns the kernel address of each frame. The key is the position in the report's text at which the frame's line
+     * starts.
+     */
     private Map<Integer, Long> frameAddresses(String report) {
+        // Collect the frames that a register dump gives as the program counter. valueOf() is only for the null check.
         Set<String> programCounters = PC.matcher(report)
                 .results()
                 .map(match -> String.valueOf(match.group(1)))
@@ -137,12 +149,12 @@ public final class Stacks {
      * Returns a frame with its file and line. A line for each inlined function is put above it, except for the frames
      * in a register dump (pc and lr).
      */
-    private static String annotate(Matcher frame, List<Source> chain) {
+    private static String annotate(Matcher frame, List<Position> chain) {
         StringBuilder text = new StringBuilder();
         if (frame.group("register") == null) {
-            List<Source> inlinedFunctions = chain.subList(0, chain.size() - 1);
-            for (Source source : inlinedFunctions) {
-                text.append(group(frame, "prefix") + source.function + " " + source.line + " [inline]\n");
+            List<Position> inlinedFunctions = chain.subList(0, chain.size() - 1);
+            for (Position position : inlinedFunctions) {
+                text.append(group(frame, "prefix") + position.function + " " + position.line + " [inline]\n");
             }
         }
         return text + frame.group() + " " + outermost(chain);
@@ -158,16 +170,16 @@ public final class Stacks {
         long imageStart = imageStart();
         List<Long> branches = new ArrayList<>();
         for (Symbol function : functions()) {
-            // Kernel addresses are negative as longs, so offsets from the start are compared.
+            // Kernel addresses are negative as longs, so the offsets from the start of the Image are compared instead.
             boolean inImage = function.address - imageStart >= 0 && function.end() - imageStart <= image.limit();
             if (inImage && containsAny(function, instructions)) {
                 branches.addAll(conditionalBranches(function, image, imageStart));
             }
         }
         Map<Integer, List<SourceLine>> lines = new HashMap<>();
-        for (Map.Entry<Long, List<Source>> branch : sourceChains(branches).entrySet()) {
+        for (Map.Entry<Long, List<Position>> branch : sourceChains(branches).entrySet()) {
             List<SourceLine> chain =
-                    branch.getValue().stream().map(Source::line).toList();
+                    branch.getValue().stream().map(Position::line).toList();
             lines.put(Trace.instruction(branch.getKey()), chain);
         }
         return lines;
@@ -192,19 +204,19 @@ public final class Stacks {
     }
 
     /**
-     * Goes through some instructions in order, and names the first source line that is in a C file of memory management
-     * or of a file system.
+     * Returns the first place in memory management or in a file system that a sequence of instructions passes. Only C
+     * files count; see {@link #MM_FILE}.
      *
      * @return a place such as {@code mm/rmap.c:12 in try_to_unmap_one()}; empty if there is none
      * @throws SetupException if nm or addr2line fails
      */
     public String firstInMm(List<Integer> instructions) {
         List<Long> addresses = instructions.stream().map(this::addressOf).toList();
-        Map<Long, List<Source>> sources = sourceChains(addresses);
+        Map<Long, List<Position>> chains = sourceChains(addresses);
         for (long address : addresses) {
-            for (Source source : sources.getOrDefault(address, List.of())) {
-                if (MM_FILE.matcher(source.line.path()).matches()) {
-                    return source.line + " in " + source.function + "()";
+            for (Position position : chains.getOrDefault(address, List.of())) {
+                if (MM_FILE.matcher(position.line.path()).matches()) {
+                    return position.line + " in " + position.function + "()";
                 }
             }
         }
@@ -212,8 +224,8 @@ public final class Stacks {
     }
 
     /**
-     * Returns the source file of each of some functions, by the function's first instruction. A function without line
-     * numbers is left out.
+     * Looks up the source files of functions. Each function is given, and keyed in the result, by the number of its
+     * first instruction. A function without line numbers is left out.
      *
      * @throws SetupException if nm or addr2line fails
      */
@@ -223,7 +235,7 @@ public final class Stacks {
                 .filter(address -> functionStarts.contains(Trace.instruction(address)))
                 .toList();
         Map<Integer, String> files = new HashMap<>();
-        for (Map.Entry<Long, List<Source>> function : sourceChains(addresses).entrySet()) {
+        for (Map.Entry<Long, List<Position>> function : sourceChains(addresses).entrySet()) {
             files.put(
                     Trace.instruction(function.getKey()),
                     outermost(function.getValue()).path());
@@ -232,22 +244,24 @@ public final class Stacks {
     }
 
     /**
-     * Finds where the code of each inlined call starts or resumes. {@link LineDump} needs this for clang, whose line
-     * table has no row for the line of such a call.
+     * Finds the addresses at which the code of each inlined call starts. The compiler may split that code, so one call
+     * can have several starts. {@link LineDump} needs these addresses for clang, whose line table has no row for the
+     * line of an inlined call.
      *
      * @param statements the addresses at which statements start
      * @return for the line of each inlined call, the addresses at which execution enters the inlined code
      * @throws SetupException if addr2line fails
      */
     Map<SourceLine, List<Long>> inlinedCalls(SortedSet<Long> statements) {
-        Map<Long, List<Source>> sources = sourceChains(statements);
+        Map<Long, List<Position>> chains = sourceChains(statements);
         Map<SourceLine, List<Long>> starts = new HashMap<>();
-        List<Source> previousCalls = List.of();
+        List<Position> previousCalls = List.of();
         for (long address : statements) {
-            // The first source is the statement's own line. The others are the calls through which it was inlined.
-            List<Source> calls =
-                    sources.getOrDefault(address, List.of()).stream().skip(1).toList();
-            for (Source call : calls) {
+            // The first position is the statement's own line. The others are the calls through which it was inlined.
+            List<Position> calls =
+                    chains.getOrDefault(address, List.of()).stream().skip(1).toList();
+            for (Position call : calls) {
+                // The call's code starts here if the previous statement was not part of the same call.
                 if (!previousCalls.contains(call)) {
                     starts.computeIfAbsent(call.line, line -> new ArrayList<>()).add(address);
                 }
@@ -258,7 +272,7 @@ public final class Stacks {
     }
 
     /** Returns the line in the function that owns an address, outside all inlined functions. */
-    private static SourceLine outermost(List<Source> chain) {
+    private static SourceLine outermost(List<Position> chain) {
         return chain.get(chain.size() - 1).line;
     }
 
@@ -280,53 +294,55 @@ public final class Stacks {
 
     /** Returns the kernel's functions by name. Several static functions may have the same name. */
     private Map<String, List<Symbol>> symbols() {
-        if (!symbols.isEmpty()) {
-            return symbols;
+        if (!symbolsByName.isEmpty()) {
+            return symbolsByName;
         }
         List<ElfSymbol> code = ElfSymbol.parse(run("nm", List.of("--defined-only"))).stream()
                 .filter(ElfSymbol::isCode)
                 .toList();
+        // Each symbol reaches to the next higher start address.
         TreeSet<Long> starts = new TreeSet<>();
         code.forEach(symbol -> starts.add(symbol.address()));
         for (ElfSymbol symbol : code) {
             Long next = starts.higher(symbol.address());
             long size = next == null ? 0 : next - symbol.address();
-            symbols.computeIfAbsent(symbol.name(), name -> new ArrayList<>()).add(new Symbol(symbol.address(), size));
+            symbolsByName.computeIfAbsent(symbol.name(), name -> new ArrayList<>()).add(new Symbol(symbol.address(), size));
         }
-        return symbols;
+        return symbolsByName;
     }
 
-    /** Looks up addresses with addr2line, and returns the chain of sources of each, innermost first. */
-    private Map<Long, List<Source>> sourceChains(Collection<Long> addresses) {
+    /** Looks up addresses with addr2line, and returns the chain of positions of each, innermost first. */
+    private Map<Long, List<Position>> sourceChains(Collection<Long> addresses) {
         List<String> hexAddresses =
                 addresses.stream().distinct().map(Long::toHexString).toList();
-        Map<Long, List<Source>> sources = new HashMap<>();
+        Map<Long, List<Position>> chains = new HashMap<>();
         if (!hexAddresses.isEmpty()) {
             // The addresses go into a file, because the sandbox takes at most 9,000 arguments.
             Directories.withTemporary(build.directory(), scratch -> {
                 Path list = Files.write(scratch.resolve("addresses"), hexAddresses);
-                // Print addresses (-a), functions (-f) and inlined calls (-i), one row each (-p), for the vmlinux after
-                // -e.
+                // Read the addresses from the file (@). Print addresses (-a), functions (-f) and inlined calls (-i),
+                // one row each (-p). -e takes the vmlinux, which run() appends.
                 List<String> options = List.of("@" + list, "-a", "-f", "-i", "-p", "-e");
-                parseSources(run("addr2line", options), sources);
+                parseSources(run("addr2line", options), chains);
             });
         }
-        return sources;
+        return chains;
     }
 
-    /** Adds the rows of addr2line's output to {@code sources}. A row without a line number is skipped. */
-    private void parseSources(String output, Map<Long, List<Source>> sources) {
+    /** Adds the rows of addr2line's output to {@code chains}. A row without a line number is skipped. */
+    private void parseSources(String output, Map<Long, List<Position>> chains) {
         long address = 0;
         Matcher row = ADDR2LINE_ROW.matcher(output);
         while (row.find()) {
+            // An "(inlined by)" row has no address, and belongs to the address of the row before it.
             if (row.group("address") != null) {
                 address = hex(row, "address");
             }
             if (!group(row, "line").equals("?")) {
-                SourceLine line = new SourceLine(
-                        build.relative(group(row, "file")), Integer.parseUnsignedInt(group(row, "line")));
-                sources.computeIfAbsent(address, absent -> new ArrayList<>())
-                        .add(new Source(group(row, "function"), line));
+                String pathInTree = build.relative(group(row, "file"));
+                SourceLine line = new SourceLine(pathInTree, Integer.parseUnsignedInt(group(row, "line")));
+                chains.computeIfAbsent(address, absent -> new ArrayList<>())
+                        .add(new Position(group(row, "function"), line));
             }
         }
     }

@@ -26,11 +26,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The cache of built kernels and their workspaces, in {@code builds} below the cache directory. An <em>entry</em> is a
- * directory {@code builds/KIND/NAME}. Several processes may use the cache at once:
+ * directory {@code builds/KIND/NAME}. A <em>workspace</em> is the entry in which the kernels of one Linux release are
+ * compiled. Several processes may use the cache at once:
  *
  * <ul>
- *   <li>Whoever uses an entry holds a <em>lease</em> on it, which is a shared file lock ({@link Leases}), until {@link
- * #close}, so that it is not evicted.
+ *   <li>A process that uses an entry holds a <em>lease</em> on it until {@link #close}. A lease is a shared file lock
+ *       ({@link Leases}). Eviction needs the same lock exclusively, so an entry with a lease is never evicted.
  *   <li>Only one build at a time may change a workspace; see {@link #tryLocked}.
  *   <li>Entries are published and deleted by renaming, so that an interruption never leaves a partial entry.
  * </ul>
@@ -41,7 +42,7 @@ public final class BuildCache implements Closeable {
     /** The environment variable that limits the size of {@link #root}. */
     static final String LIMIT = "PAGETWIN_CACHE_GB";
 
-    /** Room for three workspaces and some dozens of kernels. */
+    /** The default limit in gigabytes, which has room for three workspaces and some dozens of kernels. */
     private static final String DEFAULT_GB = "10";
 
     /** The file in a workspace that remembers its size. */
@@ -50,8 +51,9 @@ public final class BuildCache implements Closeable {
     private static final double BYTES_PER_GB = 1e9;
 
     /**
-     * The lock files that this process holds. A file lock belongs to the whole process, and closing any channel to the
-     * file drops it. So a thread may open a lock file only after it has added the path here.
+     * The workspace lock files that a thread of this process has open. A file lock belongs to the whole process, and
+     * closing any channel to the file releases it. A second thread that opened and closed the file would thus release
+     * the first thread's lock. So a thread may open a lock file only after it has added the path to this set.
      */
     private static final Set<Path> LOCKED_BY_THIS_PROCESS = ConcurrentHashMap.newKeySet();
 
@@ -98,7 +100,7 @@ public final class BuildCache implements Closeable {
     }
 
     /**
-     * Converts a value of {@link #LIMIT} to bytes.
+     * Converts a value of {@link #LIMIT} to bytes. Null or an empty value gives the default.
      *
      * @throws BadInput if the value is not a number
      */
@@ -130,6 +132,7 @@ public final class BuildCache implements Closeable {
         Path entry = directory(kind).resolve(name);
         if (!leases.containsKey(entry)) {
             leases.put(entry, Leases.share(root, entry));
+            // The directory's modification time records its last use, for trim().
             entry.toFile().setLastModified(System.currentTimeMillis());
         }
         return entry;
@@ -174,8 +177,8 @@ public final class BuildCache implements Closeable {
     }
 
     /**
-     * Returns an entry's size in bytes. A workspace has too many files to count in each run, so its size is remembered
-     * until {@link #resized}.
+     * Returns an entry's size in bytes. Measuring a workspace takes too long to do in each run, so its size is stored
+     * in {@link #SIZE_FILE} until {@link #resized} deletes that file.
      */
     private long sizeOf(Path entry) throws IOException {
         Path sizeFile = entry.resolve(SIZE_FILE);
@@ -187,6 +190,8 @@ public final class BuildCache implements Closeable {
                 Files.setLastModifiedTime(entry, lastUse);
             });
         }
+        // The file is missing for other kinds of entry, and for a workspace that another build has locked. The entry is
+        // then measured now.
         String known = StateFiles.read(sizeFile);
         boolean isNumber = known.matches("\\d{1,18}");
         return isNumber ? Long.parseLong(known) : Directories.size(entry);
@@ -204,6 +209,7 @@ public final class BuildCache implements Closeable {
             if (isInUse) {
                 return false;
             }
+            // A workspace may be changed only under its own lock, which is separate from the lease.
             if (entry.startsWith(directory(Kind.WORKSPACES))) {
                 return tryLocked(entry, this::discard);
             }
@@ -255,7 +261,7 @@ public final class BuildCache implements Closeable {
      * directory in the trash, which is evicted later.
      */
     void publish(Path entry, Directories.Work work) throws IOException {
-        Path staged = Files.createDirectories(use(Kind.TRASH, UUID.randomUUID().toString()));
+        Path staged = Files.createDirectories(newTrashEntry());
         try {
             work.fill(staged);
             discard(entry);
@@ -272,15 +278,24 @@ public final class BuildCache implements Closeable {
     void discard(Path directory) throws IOException {
         if (Files.exists(directory)) {
             Files.createDirectories(directory(Kind.TRASH));
-            Directories.delete(
-                    Files.move(directory, use(Kind.TRASH, UUID.randomUUID().toString())));
+            Path inTrash = Files.move(directory, newTrashEntry());
+            Directories.delete(inTrash);
         }
     }
 
-    /** Does the work under the workspace's lock, or returns false if someone else holds it. */
+    /** Returns an unused path in the trash. Its lease keeps other processes from evicting it meanwhile. */
+    private Path newTrashEntry() throws IOException {
+        return use(Kind.TRASH, UUID.randomUUID().toString());
+    }
+
+    /**
+     * Takes a workspace's lock, and calls {@code work.fill} with the workspace. Returns false without waiting if
+     * another thread or process holds the lock.
+     */
     boolean tryLocked(Path workspace, Directories.Work work) throws IOException {
         Path file = Files.createDirectories(root.resolve("locks")).resolve(Directories.name(workspace));
-        if (!LOCKED_BY_THIS_PROCESS.add(file)) {
+        boolean isHeldInThisProcess = !LOCKED_BY_THIS_PROCESS.add(file);
+        if (isHeldInThisProcess) {
             return false;
         }
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {

@@ -25,13 +25,16 @@ import java.util.stream.Collectors;
  * {@code PAGETWIN_*} control them, as their own comments describe.
  *
  * <ul>
- *   <li>{@code cached-headers} replaces the compiler, and precompiles the common headers. On request it skips or only
- *       parses files, and then fails with a special status (see {@link MakeOutput}), which is no real error.
+ *   <li>{@code cached-headers} wraps the compiler, and precompiles the common headers. It can also be told to skip a
+ *       file, or only to parse it. It then writes no object, and exits with the status {@link MakeOutput#SKIPPED} or
+ *       {@link MakeOutput#PARSED}. make treats these as failures, but this class does not count them as errors.
  *   <li>{@code sub-make} replaces make, and records the sub-make of each directory. While the Makefiles and the config
  *       stay the same, a few sub-makes can be replayed instead of a <em>whole make</em>, which reads all Makefiles.
  * </ul>
  *
- * <p>This class composes the commands and judges their results. {@link BuildRunner} runs them.
+ * <p>This class composes the commands and judges their results. {@link BuildRunner} runs them. In the resulting {@link
+ * MakeOutput}, {@code started()} lists the files that make began to compile, and {@code endedWith(status)} lists the
+ * files for which the compiler exited with that status. A {@code phase} is the text that the progress report shows.
  *
  * @param strict the C files that are compiled exactly as kbuild asks, without the precompiled header
  */
@@ -49,7 +52,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     /** The fixed variables of make's command line. The constant time, user and host make builds reproducible. */
     private static final List<String> VARIABLES = List.of(
             "ARCH=arm64",
-            // makeCommand() defines COMPILER_FLAGS and PREFIX_MAP.
+            // makeCommand() defines COMPILER_FLAGS and PREFIX_MAP. The -D option is a marker for cached-headers.
             "KCFLAGS=$(COMPILER_FLAGS) $(PREFIX_MAP) -DPAGETWIN_FLAGS_END",
             "KAFLAGS=-g $(PREFIX_MAP)",
             "HOSTCFLAGS=-O1 -pipe",
@@ -100,8 +103,14 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
      * would compile an object that is named as a target even if the config leaves it out.
      */
     private MakeOutput wholeMake(List<String> environment, String phase) throws IOException {
-        workspace.cache().discard(workspace.recordedSteps());
+        discardRecordedSubMakes();
+        // With -k, make goes on after a skipped file.
         return requireNoError(runner().run(environment, makeCommand("-k", "Image"), phase));
+    }
+
+    /** Deletes the directory in which the script {@code sub-make} records the sub-makes. */
+    private void discardRecordedSubMakes() throws IOException {
+        workspace.cache().discard(workspace.recordedSteps());
     }
 
     /**
@@ -113,12 +122,13 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
      */
     int checkSyntax(boolean sameRules, String phase) throws IOException {
         List<String> environment = List.of(onlyVariable(strict), "PAGETWIN_SYNTAX=1");
-        // The wrapper reports each file that it has parsed with the status PARSED.
+        // Try the quick way first: replay the recorded sub-makes. That is possible only if the rules are the same.
         MakeOutput replayed = sameRules ? runner().run(environment, replayCommand("--visit", strict), phase) : null;
         // Replayed sub-makes generate no headers, which can cause a false error. So after an error, a whole make
         // decides.
         MakeOutput output = replayed == null || replayed.hasError() ? wholeMake(environment, phase) : replayed;
-        return Set.copyOf(output.endedWith(MakeOutput.PARSED)).size();
+        Set<String> parsedFiles = Set.copyOf(output.endedWith(MakeOutput.PARSED));
+        return parsedFiles.size();
     }
 
     /**
@@ -141,11 +151,12 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
      * @throws Unsupported if the build was interrupted, or failed because of the host
      */
     int image(Set<String> first) throws IOException {
-        // The first pass ends with status 0 only if it skipped nothing, and so has linked the kernel.
         MakeOutput output = compileOnly(first);
         List<String> skipped = output.endedWith(MakeOutput.SKIPPED);
         // make reports a skipped file as started too.
         int compiled = output.started().size() - skipped.size();
+        // Status 0 means that the first pass skipped nothing and has linked the kernel. Otherwise a second pass
+        // compiles the skipped files.
         if (output.status() != 0) {
             output = makeImage(skipped);
             compiled += output.started().size();
@@ -157,10 +168,11 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     /**
      * Builds the Image as {@link #image} does, but without the first pass.
      *
-     * @param outdated the objects for the time estimate, without the suffix
+     * @param outdated the paths of the objects that need compiling, without {@code .o}. They serve only to estimate the
+     *     remaining time
      */
     int imageInOnePass(List<String> outdated) throws IOException {
-        workspace.cache().discard(workspace.recordedSteps());
+        discardRecordedSubMakes();
         MakeOutput output = makeImage(outdated);
         requireKernel(output);
         return output.started().size();
@@ -168,15 +180,17 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
 
     /** Runs {@code make Image}, with a time estimate for the {@code outdated} objects. */
     private MakeOutput makeImage(List<String> outdated) throws IOException {
-        Consumer<List<String>> estimate = progress.compiling(workspace.source(), outdated);
-        return requireNoError(runner().run(NO_ENVIRONMENT, makeCommand("Image"), soFar -> estimate.accept(soFar.started())));
+        Consumer<List<String>> updateEstimate = progress.compiling(workspace.source(), outdated);
+        // While make runs, the lambda is called with its output so far.
+        return requireNoError(
+                runner().run(NO_ENVIRONMENT, makeCommand("Image"), soFar -> updateEstimate.accept(soFar.started())));
     }
 
     /** Throws a {@link CompileError} unless make has succeeded and has left both the Image and vmlinux. */
     private void requireKernel(MakeOutput output) throws IOException {
         for (String product : List.of(IMAGE, "vmlinux")) {
             if (output.status() != 0 || !Files.isRegularFile(workspace.objects().resolve(product))) {
-                throw new CompileError("; make left no " + product, runner().saveLog(output), List.of(), Set.of());
+                throw new CompileError("; make left no " + product, runner().saveLog(output), /* output= */ List.of(), /* sources= */ Set.of());
             }
         }
     }
@@ -196,16 +210,19 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         return output;
     }
 
-    /** Recompiles some C files of the kernel that was just built, with types and variables, and links it again. */
+    /**
+     * Recompiles some C files of the kernel that was just built, with debug information on types and variables. Then
+     * links the kernel again.
+     */
     void addDebugInfo(List<String> files) throws IOException {
         List<String> program = inObjectDirectory();
-        // After the text of the script come its $0 and its arguments.
+        // The form is "bash -c SCRIPT NAME ARGUMENTS". The arguments are the number of parallel jobs, and the files.
         program.addAll(List.of("bash", "-c", resource("debug-info"), "debug-info", "" + BuildProgress.JOBS));
         program.addAll(files);
         List<String> withoutSuffix =
                 files.stream().map(file -> file.replaceFirst("\\.c$", "")).toList();
-        Consumer<List<String>> estimate = progress.compiling(workspace.source(), withoutSuffix);
-        MakeOutput output = runner().run(NO_ENVIRONMENT, program, soFar -> estimate.accept(soFar.started()));
+        Consumer<List<String>> updateEstimate = progress.compiling(workspace.source(), withoutSuffix);
+        MakeOutput output = runner().run(NO_ENVIRONMENT, program, soFar -> updateEstimate.accept(soFar.started()));
         if (output.status() != 0) {
             throw new Unsupported("--gdb: cannot add debug information; see " + runner().saveLog(output));
         }
@@ -221,8 +238,11 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         // Note that a program is writing to the workspace, so that a later run can clean up if this one is killed.
         BuildRecovery recovery = new BuildRecovery(workspace);
         recovery.beginWriting();
-        // The script caches its work here. The next whole make discards that with the recorded sub-makes.
-        Path memo = Files.createDirectories(workspace.recordedSteps()).resolve("layout-" + Digest.of(layoutRecipe()));
+        // The script caches its work at this path. The path is among the recorded sub-makes, so the next whole make
+        // deletes it too.
+        Path scriptCache = Files.createDirectories(workspace.recordedSteps()).resolve("layout-" + Digest.of(layoutRecipe()));
+        // The prefix makes the script hold the writer lock, so that a later build can wait for it if pagetwin is
+        // killed. After it comes "bash -c SCRIPT NAME ARGUMENTS".
         List<String> command = new ArrayList<>(workspace.writerLock().commandPrefix());
         command.addAll(List.of(
                 "bash",
@@ -231,7 +251,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
                 "layout",
                 resource("layout.c"),
                 workspace.source().toString(),
-                memo.toString()));
+                scriptCache.toString()));
         Sandbox sandbox = tools.sandbox()
                 .reading(
                         workspace.source(),
@@ -242,6 +262,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         Subprocess.Result result = new Subprocess(sandbox.wrap(command))
                 .in(workspace.objects())
                 .run(workspace.directory(), Duration.ofMinutes(10));
+        // Let the runner judge how the script has ended, and conclude the writing that beginWriting() has noted.
         runner().finish(new MakeOutput(result.err(), result.code()), recovery);
         return result.out();
     }
