@@ -14,19 +14,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The kind and the subject make up the {@linkplain #title title}, such as {@code WARNING in unuse_pte}, and identify
  * the failure across runs. The other components describe one occurrence. The <i>base</i> is the kernel without the
- * patch under test.
+ * patch under test. A test <i>program</i> is a numbered list of calls, and a <i>counterexample file</i> saves a failing
+ * program together with its failure. <i>Tags</i> are the memory tags of Arm's MTE.
  *
  * @param subject for a crash, the function that crashed. For a leak, the name of the <i>leak counter</i>, a counter of
- *     the kernel that keeps moving when the program is repeated. For another report, its gist. May be empty
+ *     the kernel that keeps moving when the program is repeated. For any other complaint on the console, the gist of
+ *     its text. Empty for a wrong value
  * @param call the call at which the failure showed, from 1; 0 if it showed before or after the calls
  * @param message one line that says what was found and what was expected
  * @param detail the kernel's report with its stack, or empty
- * @param mismatch the wrong value, if a process observed one
+ * @param mismatch the wrong value that a process has observed, and what was expected; null for other failures
  * @param amount how far each run moves a leak counter, in its unit and never negative; 0 for other failures
- * @param raceStacks the lines that say where the threads of the program's races switch; empty unless they were recorded
+ * @param raceStacks if the program has racing calls, the kernel stacks at which one thread gave way to the other;
+ *     empty unless these stacks were recorded
  * @param rule the name of the broken invariant or hardware rule, such as {@code NoStaleTranslation}; else empty
  * @param counterFile if the kernel crashed while a leak counter was read, the path of that counter's file; else null.
- *     The path needs no quoting in C
+ *     A generated C reproducer reads this file, so only a path that needs no quoting is kept
  */
 public record Failure(
         Kind kind,
@@ -61,7 +64,8 @@ public record Failure(
     }
 
     /**
-     * What makes two failures the same, for shrinking, grouping and comparing kernels. It has no task, CPU or address.
+     * What makes two failures the same, when a failing program is minimised, failures are grouped, or two kernels are
+     * compared. The identity names no task, CPU or address, since these vary between runs.
      */
     public record Identity(Kind kind, String subject) {}
 
@@ -88,7 +92,10 @@ public record Failure(
         }
     }
 
-    /** The kind of failure. The first seven mirror {@link Violation.Kind}. */
+    /**
+     * The kind of failure. The first seven are the <i>wrong values</i>: a process has observed something that the
+     * specification does not allow. Their names must equal the names in {@link Violation.Kind}.
+     */
     public enum Kind {
         LOST_DATA(Source.OBSERVATION, "lost data"),
         LOST_TAGS(Source.OBSERVATION, "lost tags"),
@@ -96,9 +103,11 @@ public record Failure(
         WRONG_TAGS(Source.OBSERVATION, "wrong tags"),
         WRONG_FAULT(Source.OBSERVATION, "wrong fault"),
         WRONG_RESULT(Source.OBSERVATION, "wrong result"),
+        /** The amount of locked memory in {@code /proc/self/status} is wrong. */
         WRONG_VMLCK(Source.OBSERVATION, "wrong VmLck"),
         PROCESS_DIED(Source.OBSERVATION, "process died"),
-        // The next three are the failures of PagingRules, on which pages the kernel keeps in memory.
+        // The next three kinds break the "paging rules" of the class PagingRules: a full reclaim must evict every page,
+        // and a page in a locked VMA must be mlocked.
         STAYS_MAPPED(Source.OBSERVATION, "mapped page not reclaimed"),
         STAYS_CACHED(Source.OBSERVATION, "unmapped page not reclaimed"),
         NOT_MLOCKED(Source.OBSERVATION, "page not mlocked"),
@@ -107,13 +116,14 @@ public record Failure(
          * the patch changes no behaviour.
          */
         CHANGE(Source.BASE, "changed"),
-        /** The patched kernel does worse than the base; see {@link Regression}. */
+        /** The patched kernel does worse than the base, for example by refusing a call; see {@link Regression}. */
         REGRESSION(Source.BASE, ""),
         WRONG_PTE(Source.PAGE_TABLES, "wrong PTE"),
         /** A counter that drifts up or down. The subject is the name of its leak counter. */
         LEAK(Source.LEAK, "leaked"),
         /**
-         * A wrong result of a call that tests one {@link Promise} of the kernel to user space, named by the subject.
+         * A call that tests a {@link Promise}, a rule of the kernel's ABI for MTE, has a wrong result. The subject is
+         * the name of the promise.
          */
         BROKEN_PROMISE(Source.OBSERVATION, "broken promise"),
         /** A broken invariant of the specification, whose name is the subject. */
@@ -144,7 +154,7 @@ public record Failure(
             return this == BROKEN_PROMISE || (source != Source.OBSERVATION && source != Source.PAGE_TABLES);
         }
 
-        /** The text before the subject in a title. */
+        /** The text before the subject in a title, such as "WARNING in " or "leaked ". */
         private String prefix() {
             if (text.isEmpty()) {
                 return "";
@@ -185,19 +195,22 @@ public record Failure(
      * The failure for an observation that the specification does not allow. {@code remark} is appended to its message.
      */
     static Failure of(Violation violation, int call, String remark) {
+        // Each Violation.Kind has a Kind of the same name.
         Kind kind = Kind.valueOf(violation.mismatch().kind().name());
         return new Failure(kind, /* subject= */ "", call, violation.getMessage() + remark, /* detail= */ "", violation.mismatch(), /* amount= */ 0);
     }
 
     /**
-     * Reads the title in a counterexample file. This is the inverse of {@link #source()} and {@link #title()}: the
-     * failure has its kind, subject and rule, and nothing else.
+     * Parses the title of a failure, as a counterexample file stores it. This is the inverse of {@link #source()} and
+     * {@link #title()}. The result has only a kind, a subject and a rule.
      *
-     * @throws IllegalArgumentException with what was found and what was expected
+     * @throws IllegalArgumentException if no kind of this source has such a title
      */
     public static Failure titled(Source source, String title) {
         List<Kind> kinds =
                 Stream.of(Kind.values()).filter(kind -> kind.source == source).toList();
+        // Take the first kind that fits. A kind with an empty text fits any title, so it is declared after the other
+        // kinds of its source.
         for (Kind kind : kinds) {
             if (title.equals(kind.text)) {
                 return of(kind, /* call= */ 0, /* message= */ "");
@@ -205,6 +218,7 @@ public record Failure(
             if (title.startsWith(kind.prefix()) && kind.hasSubject()) {
                 String subject = title.substring(kind.prefix().length());
                 boolean namesRule = kind == Kind.BREACH || kind == Kind.INVARIANT;
+                // The subject of a breach is "RULE in FUNCTION", and the subject of an invariant is the rule alone.
                 String rule = namesRule ? subject.split(IN_FUNCTION, 2)[0] : "";
                 return withRule(kind, subject, /* call= */ 0, /* message= */ "", /* detail= */ "", rule);
             }
@@ -234,25 +248,31 @@ public record Failure(
     /**
      * Whether this could be a security bug in a released kernel, so that its program must be kept private.
      *
-     * <p>A program that only loses its own data or tags is harmless, whereas any other wrong value may be data of
-     * another process. Failures that come from a comparison with the base are harmless too, since the released base
-     * passes.
+     * <p>A program that only loses its own data or tags, or gets a wrong result from a call, is harmless. Other wrong
+     * values may be data of another process. A failure that comes from a comparison with the base is harmless too: only
+     * the unreleased patch has that failure.
      */
     public boolean sensitive() {
         boolean harmless = switch (kind) {
             case LOST_DATA, LOST_TAGS, WRONG_RESULT, BROKEN_PROMISE, CHANGE, REGRESSION -> true;
             // A page that is merely not reclaimed or not mlocked is harmless as well.
-            default -> PagingRules.isBroken(this);
+            default -> breaksPagingRule();
         };
         return crashed() || !harmless;
     }
 
     /**
      * Whether this counts as a failure only if the base kernel does not fail in the same way. Confirming the failure
-     * then takes a run on both kernels.
+     * then takes a run on both kernels. A broken paging rule is such a failure, since released kernels sometimes break
+     * these rules too.
      */
     public boolean isRelativeToBase() {
-        return kind == Kind.REGRESSION || (PagingRules.isBroken(this) && !crashed());
+        return kind == Kind.REGRESSION || (breaksPagingRule() && !crashed());
+    }
+
+    /** Whether a page was not reclaimed or not mlocked although the paging rules demand it. */
+    private boolean breaksPagingRule() {
+        return PagingRules.isBroken(this);
     }
 
     /**
@@ -269,8 +289,9 @@ public record Failure(
     }
 
     /**
-     * Returns a copy whose message says that the crash came while a leak counter's file was read. No call of the
-     * program reads that file, so the message is what records it in a counterexample. See {@link #counterFile}.
+     * Returns a copy whose message says that the crash came while a leak counter's file was read. A replay must read
+     * that file too. A counterexample file stores the path only as part of the message, from which
+     * {@link #readCounterFile} recovers it.
      */
     Failure whileReading(String path) {
         String text = message + WHILE_READING + path;
@@ -288,7 +309,7 @@ public record Failure(
         return path.matches("/[\\w/.-]+") ? path : null;
     }
 
-    /** This failure at another call, counted from 1. */
+    /** Returns a copy with another call number. Calls count from 1, and 0 means no call. */
     public Failure at(int other) {
         return new Failure(kind, subject, other, message, detail, mismatch, amount, raceStacks, rule, counterFile);
     }
@@ -326,7 +347,9 @@ public record Failure(
         return HardwareRules.explain(rule);
     }
 
-    /** The {@link #rationale} and the {@link #fullDetail}, for a report. A counterexample file has only the latter. */
+    /**
+     * The {@link #rationale} and the {@link #fullDetail}, for a report. A counterexample file has only the full detail.
+     */
     public String explanation() {
         StringBuilder text = new StringBuilder();
         for (String paragraph : rationale()) {
@@ -338,9 +361,11 @@ public record Failure(
     /** The title, the call and the message on one line. */
     public String text() {
         if (kind == Kind.REPORT && message.startsWith(subject)) {
-            // The title is the start of the kernel's own line.
+            // For a REPORT, the title and the message both come from the kernel's console line. Here the message
+            // already starts with the title, so the title is not repeated.
             return message + (call > 0 ? ", at call " + call : "");
         }
+        // If instead the title starts with the message, the message is not repeated.
         boolean titleContainsMessage = kind == Kind.REPORT && subject.startsWith(message);
         return title() + (call > 0 ? " at call " + call : "") + (titleContainsMessage ? "" : ": " + message);
     }

@@ -27,8 +27,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Runs a user's own program in a guest, and watches the kernel meanwhile. The program's calls are unknown, so only
  * these checks apply: crashes, the rules for page tables and TLBs, the invariants on the kernel's state, and leaks.
  *
- * <p>The guest delivers its trace in <i>slices</i>. Each slice is judged and then dropped, so that a long run needs no
- * more memory than a short one. The program may run several times:
+ * <p>The guest's <i>trace</i> is all that it reports: console output, coverage, <i>MMU events</i> (stores to page
+ * tables, TLB flushes and barriers), and <i>states</i>, which are dumps of the kernel's pages for the invariants. The
+ * guest delivers its trace in <i>slices</i> of some million instructions. Each slice is judged and then dropped, so
+ * that a long run needs no more memory than a short one. The program may run several times:
  *
  * <ul>
  *   <li>The leak check repeats it for as long as a leak counter grows.
@@ -41,15 +43,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the kernel <i>settles</i>: it finishes its deferred work.
  */
 public final class ProgramMonitor {
+    private static final int MEGABYTE = 1 << 20;
+    
     /** The limit on the program's output and on the kernel's log, in characters. */
-    private static final int MAX_OUTPUT = 4 << 20;
+    private static final int MAX_OUTPUT = 4 * MEGABYTE;
 
     /** Matches /proc/meminfo if some page is hardware-poisoned. */
     private static final Pattern POISONED_PAGES = Pattern.compile("HardwareCorrupted: +[1-9]");
 
     /**
-     * A caller can vary a run by starting the program later: start number n waits n times this long. The interval is no
-     * multiple of a timer tick, so each start meets the ticks at another phase.
+     * A caller can vary a run by starting the program later: with start number n, the guest first waits n times this
+     * long. The interval is not a multiple of the timer tick, so the timer interrupts hit the program at other places
+     * for each n.
      */
     private static final int START_INTERVAL_MICROSECONDS = 412_300;
 
@@ -76,13 +81,19 @@ public final class ProgramMonitor {
 
     private final Watcher watcher;
 
-    /** Checks the rules for page tables and TLBs. Null until the first MMU event, which tells the CPU's BBM level. */
-    private MmuChecks.@Nullable Feed rules;
+    /**
+     * Checks the rules for page tables and TLBs, and keeps its state from one slice to the next. It needs
+     * {@link #bbmLevel}, which comes with the MMU events. So it is null until the first event.
+     */
+    private MmuChecks.@Nullable Feed ruleChecker;
 
     /** The CPU's level of FEAT_BBM, which says how far it relaxes Arm's break-before-make rule. */
     private int bbmLevel;
 
-    /** The broken rules that are no failure, and only ask for review. */
+    /**
+     * The rules that were broken without known harm. They are not failures, but the report asks the user to review
+     * them.
+     */
     private List<String> forReview = List.of();
 
     /**
@@ -103,7 +114,10 @@ public final class ProgramMonitor {
     /** The failures of all runs so far. */
     private final List<Failure> failures = new ArrayList<>();
 
-    /** The errors of the executor, our program in the guest that starts the user's. */
+    /**
+     * The errors of the executor. The executor is pagetwin's init process in the guest, which starts the user's
+     * program.
+     */
     private final Set<ExecutorError> errors = new LinkedHashSet<>();
 
     /** The first broken rule for page tables and TLBs, or null. */
@@ -115,7 +129,7 @@ public final class ProgramMonitor {
     /** The console output while the kernel settled after the last run. */
     private String settlingConsole = "";
 
-    /** The limit that has cut the run short; empty if none has. */
+    /** The limit that has cut the run short, such as "4 MB of output"; empty if no limit has. */
     private String exceededLimit = "";
 
     /** False once the leak check repeats the program. */
@@ -134,10 +148,11 @@ public final class ProgramMonitor {
     }
 
     /**
-     * Runs the program of a guest from the initial state, and adds to the runner's coverage.
+     * Runs the user's program, which is already in the guest's file system, from the state right after the boot. Adds
+     * the kernel code that runs to the runner's coverage.
      *
      * @param start the number of the start time, from 0; see {@link #START_INTERVAL_MICROSECONDS}
-     * @param leaks whether to repeat it for as long as a leak counter grows
+     * @param leaks whether to repeat the program for as long as a leak counter grows
      * @param budget the instructions that each repetition may take
      * @throws GuestException if QEMU fails, or the run is interrupted
      */
@@ -155,8 +170,8 @@ public final class ProgramMonitor {
     }
 
     /**
-     * The events that the report of a breach shows: the store to the page table, and, if present, the flush and the
-     * event that completes the breach.
+     * Returns the events that the report of a breach shows. A breach always has a store to a page table. It may also
+     * have a TLB flush, and a later event at which the rule was finally broken.
      */
     private static List<MmuEvent> eventsOf(Breach breach) {
         List<MmuEvent> events = new ArrayList<>(List.of(breach.store()));
@@ -174,11 +189,13 @@ public final class ProgramMonitor {
     /** Runs the program, and then checks for leaks if asked to. */
     private Execution execute(int start, boolean checksLeaks) {
         runner.vm().reset();
+        // The values of the leak counters before the program has run.
         Usage initial = checksLeaks ? readCounters(/* recentOutput= */ "") : Usage.NONE;
         // Reading the counters has changed the guest, so go back to the initial state.
         runner.vm().reset();
         long waitStatus = runOnce(start * START_INTERVAL_MICROSECONDS);
-        // The leak check repeats the program, and the report is about the first run.
+        // The report is about the first run. So save its output and its totals before the leak check repeats the
+        // program.
         isFirstRun = false;
         String firstOutput = output.toString();
         String firstLog = log.toString();
@@ -193,7 +210,7 @@ public final class ProgramMonitor {
     private String describeChecks() {
         String checked = String.format(
                 Locale.ROOT, "%,d instructions, %,d MMU events, %,d states", instructions, eventCount, stateCount);
-        if (rules != null) {
+        if (ruleChecker != null) {
             checked += "; BBM level " + bbmLevel;
         }
         for (ExecutorError error : ExecutorError.added(runner.vm().bootTrace().errors(), List.copyOf(errors))) {
@@ -202,7 +219,10 @@ public final class ProgramMonitor {
         return checked;
     }
 
-    /** Reads the leak counters, and records a crash while doing so. */
+    /**
+     * Reads the leak counters. If reading them crashes the kernel, adds that crash to the failures.
+     * {@code recentOutput} is the console output while the kernel settled.
+     */
     private Usage readCounters(String recentOutput) {
         Runner.Reading reading = runner.readSettledCounters(recentOutput);
         Failure crash = reading.crash();
@@ -224,18 +244,20 @@ public final class ProgramMonitor {
     private long runOnce(int delay) {
         long limit = instructions + budget;
         output.setLength(0);
-        Trace.Completion end = judgeSlice(runner.vm().execute(delay), /* last= */ false);
-        while (end == null && passes()) {
+        // execute() starts the program and returns the first slice, and proceed() returns each further slice. The
+        // completion holds the wait status, and is null while the program runs.
+        Trace.Completion completion = judgeSlice(runner.vm().execute(delay), /* last= */ false);
+        while (completion == null && passes()) {
             if (instructions > limit) {
                 exceededLimit = String.format(Locale.ROOT, "%,d instructions", budget);
             } else if (output.length() > MAX_OUTPUT) {
-                exceededLimit = (MAX_OUTPUT >> 20) + " MB of output";
+                exceededLimit = MAX_OUTPUT / MEGABYTE + " MB of output";
             } else {
-                end = judgeSlice(runner.vm().proceed(), /* last= */ false);
+                completion = judgeSlice(runner.vm().proceed(), /* last= */ false);
             }
         }
         // The executor reports a negative result if the program has run out of time.
-        if (end != null && end.seen().result() < 0) {
+        if (completion != null && completion.seen().result() < 0) {
             exceededLimit = Protocol.COMMAND_SECONDS + " seconds of guest time";
         }
         if (passes()) {
@@ -243,7 +265,7 @@ public final class ProgramMonitor {
             settlingConsole = settling.console();
             judgeSlice(settling, /* last= */ true);
         }
-        return end == null ? NOT_ENDED : end.seen().result();
+        return completion == null ? NOT_ENDED : completion.seen().result();
     }
 
     /**
@@ -255,6 +277,7 @@ public final class ProgramMonitor {
         // printed only once, and only readCounters() checks for warnings.
         Usage usage = readCounters(settlingConsole);
         if (passes() && hasPoisonedPages()) {
+            // A poisoned page is never used again, so it would look like a leak.
             return "no leak check, since it poisons pages";
         }
         // The counters that are still suspected, each with the smallest amount by which a run has moved it.
@@ -266,13 +289,15 @@ public final class ProgramMonitor {
             Usage before = usage;
             usage = passes() ? readCounters(settlingConsole) : Usage.NONE;
             Map<LeakCounter, Long> latest = usage.driftSince(before);
-            // A counter that stands still is dropped, except in the second run. The second run frees some memory that
-            // the first run has left behind, and that could hide a small leak.
+            // Drop the counters that have stood still in this run. Do not drop them in the second run: it frees memory
+            // that the first run has left behind, which could hide a small leak. After a failure, "latest" is empty, so
+            // all counters are dropped and the loop ends.
             if (runs > 2 || !passes()) {
                 smallestDrift.keySet().retainAll(latest.keySet());
             }
             smallestDrift.replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
         }
+        // reported() leaves out a counter whose growth another leak explains.
         failures.addAll(Leaks.of(smallestDrift, runner.vm()).reported());
         return "leak check over " + Phrases.count(runs, "run");
     }
@@ -298,10 +323,11 @@ public final class ProgramMonitor {
             failure = applyRules(slice.mmu());
         }
         if (failure == null) {
+            // Check the invariants on each dump of the kernel's state.
             failure = StateChecks.of(slice.states()).failure();
         }
         if (failure != null) {
-            // The calls of a user's program have no numbers.
+            // Set the failure's call number to 0, for no call: the calls of a user's program have no numbers.
             failures.add(failure.at(0));
         }
         if (isFirstRun && passes()) {
@@ -310,20 +336,22 @@ public final class ProgramMonitor {
         if (!watcher.goesOn(instructions)) {
             throw new GuestException("interrupted");
         }
-        // The whole program counts as call 0.
+        // The executor reports the end of the whole program as the completion of call 0.
         return slice.completion(0);
     }
 
     /**
-     * Returns a crash on the console, or null. A report may span slices, so the output is collected until the kernel
-     * stops printing, and is searched only then.
+     * Returns a crash on the console, or null. The kernel's report of a crash may span several slices. So the console
+     * output is collected until a slice prints nothing, and is searched only then.
      */
     private @Nullable Failure findCrash(Trace slice, boolean last) {
         pendingConsole += slice.console();
+        // An end other than DONE, such as a panic or a stall, means that no more output will come.
         boolean stillPrinting = !last && !slice.console().isEmpty() && slice.end() == Trace.End.DONE;
         if (stillPrinting && pendingConsole.length() <= MAX_OUTPUT) {
             return null;
         }
+        // The lambda turns the addresses of a stack into function names.
         Failure crash = Crashes.find(
                 slice, pendingConsole, /* call= */ 0, stack -> runner.symbols().stack(stack));
         if (crash == null && log.length() < MAX_OUTPUT) {
@@ -334,8 +362,8 @@ public final class ProgramMonitor {
     }
 
     /**
-     * Applies the rules for page tables and TLBs, and records the first breach. Only the second monitor, which has the
-     * stacks, returns a failure for it.
+     * Applies the rules for page tables and TLBs, and records the first breach. The first monitor always returns null.
+     * The second monitor, which has the stacks, returns the breach as a failure.
      */
     private @Nullable Failure applyRules(MmuTrace mmu) {
         if (mmu.events().isEmpty()) {
@@ -344,18 +372,23 @@ public final class ProgramMonitor {
         eventCount += mmu.events().size();
         boolean isFirstMonitor = breachEvents.isEmpty();
         // The second monitor keeps the stacks of the events in the breach.
-        for (int i = 0; !isFirstMonitor && i < mmu.events().size(); i++) {
-            if (breachEvents.contains(mmu.events().get(i))) {
-                origins.put(mmu.events().get(i), mmu.origin(i));
+        if (!isFirstMonitor) {
+            for (int i = 0; i < mmu.events().size(); i++) {
+                MmuEvent event = mmu.events().get(i);
+                if (breachEvents.contains(event)) {
+                    origins.put(event, mmu.origin(i));
+                }
             }
         }
-        MmuChecks.Feed feed = rules;
-        if (feed == null) {
+        MmuChecks.Feed checker = ruleChecker;
+        if (checker == null) {
             bbmLevel = mmu.bbmLevel();
-            feed = new MmuChecks.Feed(bbmLevel, EnumSet.allOf(Exemption.class));
-            rules = feed;
+            // An exemption excuses a broken rule for certain calls, such as MADV_FREE dropping a dirty bit. The
+            // program's calls are unknown, so all exemptions are granted.
+            checker = new MmuChecks.Feed(bbmLevel, EnumSet.allOf(Exemption.class));
+            ruleChecker = checker;
         }
-        MmuChecks checks = feed.applyUntilFailure(mmu.events());
+        MmuChecks checks = checker.applyUntilFailure(mmu.events());
         forReview = checks.forReview();
         Breach first = checks.firstFailure();
         breach = first;

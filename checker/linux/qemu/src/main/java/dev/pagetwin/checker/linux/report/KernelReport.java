@@ -36,14 +36,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * never cut.
  *
  * <p>A "behaviour change" is a difference from the base (the kernel without the patch) that the specification allows.
+ * The patch under test may be a <em>series</em> of patches. A failure is <em>new</em> unless it is a known bug.
+ * <em>Triage</em> is the stage that decides this.
  *
+ * <p>A command ends with one of three methods: {@link #written} if it writes a report file, and otherwise
+ * {@link #listed} or {@link #brief}.
  * @param patch the title of the series; empty without one
  * @param tests the results, which alone decide the verdict
  * @param compared the behaviour changes that do not fail the run. They are also in {@code tests}. Null if nothing was
  *     compared with the base
  * @param caveats remarks for the verdict's line that do not fail the run, such as {@code 2 new warnings}
- * @param coverage null without a series
- * @param search null if there was none
+ * @param coverage which changed lines have run; null without a series
+ * @param search the description of the search for failures; null if the command made no search
  * @param counters the statistics that end the complete report, by their labels
  * @param passed what a PASS says, such as {@code no new failure}
  */
@@ -57,18 +61,20 @@ public record KernelReport(
         List<Note> notes,
         Map<String, Long> counters,
         String passed) {
+    /** The columns at the left that are reserved for the topic's label. */
     private static final int LABEL_WIDTH = 10;
 
     /**
-     * One line of wrapped text: up to 68 characters that end with a word, or else a single longer word. With the label,
-     * that makes 78 columns.
+     * Matches one line of wrapped text. The first alternative takes up to 68 characters, and ends before a space or at
+     * the end of the text. The second alternative takes a single word that is longer than that. With the label, a line
+     * has 78 columns.
      */
     private static final Pattern LINE = Pattern.compile("\\S.{0,67}(?= |$)|\\S+");
 
-    /** The notes that a long row keeps in the brief form. */
+    /** The number of notes that a long row keeps in the brief form. */
     private static final int NOTES_SHOWN = 5;
 
-    /** The behaviour changes that the brief form shows. */
+    /** The most behaviour changes that the brief form shows. */
     private static final int CHANGES_SHOWN = 3;
 
     /** The rows that say what a run has not tested. */
@@ -105,7 +111,10 @@ public record KernelReport(
      */
     public record Searched(String extent, Supplier<Record> json, Supplier<Record> matrix) {}
 
-    /** The same report with more notes, and more details in its tests. {@code explain} must keep each verdict. */
+    /**
+     * Returns a copy with further notes, in which {@code explain} has added details to each test result.
+     * {@code explain} must not change a verdict.
+     */
     public KernelReport explained(UnaryOperator<TestResult> explain, List<Note> more) {
         return new KernelReport(
                 patch,
@@ -125,9 +134,9 @@ public record KernelReport(
      */
     public RunResult written(RunContext context, boolean verbose) {
         Path file = context.out().resolve(TreeFiles.REPORT);
-        boolean written = context.tryWrite(() -> Output.write(file, fileText()));
-        List<String> lines = new ArrayList<>(verbose || !written ? completeLines() : forTerminal());
-        if (written) {
+        boolean isFileWritten = context.tryWrite(() -> Output.write(file, fileText()));
+        List<String> lines = new ArrayList<>(verbose || !isFileWritten ? completeLines() : forTerminal());
+        if (isFileWritten) {
             lines.add("complete report: " + file);
         }
         return toResult(lines);
@@ -135,18 +144,22 @@ public record KernelReport(
 
     /**
      * The brief form, trimmed to suit the verdict. The notes on what was and was not tested tell what a PASS is worth.
-     * After a FAIL these notes would only push the bug off the screen, so one line that counts them replaces them.
+     * After a FAIL these notes would only push the bug off the screen. So they are dropped, and one line says how many
+     * notes on untested things the complete report has.
      */
     private List<String> forTerminal() {
         if (verdict() == Verdict.PASS && !patch.isEmpty()) {
+            // A series has passed. Leave out the background notes, which would be the same for any patch.
             List<Note> specific = notes.stream()
                     .filter(note -> note.relevance() == Relevance.THIS_RUN)
                     .toList();
             return withNotes(specific).briefLines();
         }
+        // A PASS without a series, or a run without a clear verdict, keeps its notes.
         if (tests.stream().noneMatch(TestResult::isNewFailure)) {
             return briefLines();
         }
+        // There is a new failure.
         List<Note> kept = new ArrayList<>(notes);
         kept.removeIf(note -> note.topic() == Topic.TESTED || UNTESTED_TOPICS.contains(note.topic()));
         long untestedNotes = notes.stream()
@@ -167,16 +180,23 @@ public record KernelReport(
         return new KernelReport(patch, tests, compared, caveats, coverage, search, kept, counters, passed);
     }
 
-    /** The result of {@code linux run}: like {@link #listed}, but without the search and without the minor notes. */
+    /**
+     * Returns the result of {@code linux run}. It is like {@link #listed}, but has no search, and no notes of relevance
+     * {@link Relevance#DETAIL}. Despite the name, long rows are not shortened.
+     */
     public RunResult brief() {
         List<Note> majorNotes = notes.stream().filter(Note::isInBriefForm).toList();
         return new KernelReport(patch, tests, compared, caveats, coverage, /* search= */ null, majorNotes, counters, passed).listed();
     }
 
-    /** The result of a command that lists every test, and writes no report file. */
+    /**
+     * Returns the result of a command that prints the result of every test itself, and writes no report file. The row
+     * of behaviour changes is left empty.
+     */
     public RunResult listed() {
         List<String> lines = lines(/* brief= */ false, /* changes= */ List.of());
-        // Drop the first row, Topic.OUTPUT. It repeats the user's tests, which this command lists anyway.
+        // Drop the first row, Topic.OUTPUT. That row has the details of the user's tests, which this command prints
+        // anyway.
         int outputLines = row(Topic.OUTPUT, /* brief= */ false).size();
         return toResult(lines.subList(outputLines, lines.size()));
     }
@@ -190,7 +210,10 @@ public record KernelReport(
         return new RunResult(tests, List.of()).verdict();
     }
 
-    /** The last line of the report, without the verdict that starts it. */
+    /**
+     * The last line of the report, without the verdict that starts the line. An example is
+     * {@code no new failure in 900 transitions; no behaviour change}.
+     */
     private String conclusion() {
         List<String> parts = new ArrayList<>(List.of(reason()));
         if (verdict() == Verdict.PASS && coverage != null && !coverage.lines().isEmpty()) {
@@ -205,7 +228,10 @@ public record KernelReport(
         return String.join("; ", parts);
     }
 
-    /** The main reason for the verdict. */
+    /**
+     * The main reason for the verdict: the titles of the first two new failures, or the message of a PASS, or else the
+     * message of the first inconclusive test.
+     */
     private String reason() {
         List<String> titles = tests.stream()
                 .filter(TestResult::isNewFailure)
@@ -220,6 +246,7 @@ public record KernelReport(
                 : inconclusiveTests().map(TestResult::message).findFirst().orElse("no test ran");
     }
 
+    /** The behaviour changes; empty if nothing was compared with the base. */
     private List<TestResult> changes() {
         return Objects.requireNonNullElse(compared, List.of());
     }
@@ -255,7 +282,10 @@ public record KernelReport(
         return lines;
     }
 
-    /** All rows, in the order of their topics. */
+    /**
+     * Returns all rows, in the order of their topics. The row {@code CHANGED} is made from {@code changes} and not from
+     * notes, so a caller can leave that row out by passing an empty list.
+     */
     private List<String> lines(boolean brief, List<TestResult> changes) {
         List<String> lines = new ArrayList<>();
         for (Topic topic : Topic.values()) {
@@ -280,7 +310,10 @@ public record KernelReport(
         return lines;
     }
 
-    /** The lines of one topic. The user's tests and the names of files have no label, and are not wrapped. */
+    /**
+     * Returns the lines of one topic. Two topics have no label and are not wrapped: {@code OUTPUT}, with the details of
+     * the user's tests, and {@code FILE}, with paths.
+     */
     private List<String> row(Topic topic, boolean brief) {
         List<String> texts = notes.stream()
                 .filter(note -> note.topic() == topic && (!brief || note.isInBriefForm()))
@@ -338,14 +371,16 @@ public record KernelReport(
             @Json.OmitNull @Nullable Record coverage) {}
 
     private String html(VerdictLine lastLine) {
+        // The rows that say what was tested, for the top of the page.
         List<String> header = Stream.of(Topic.BASE, Topic.BROKEN, Topic.WARNING, Topic.SERIES, Topic.KERNEL)
                 .flatMap(topic -> row(topic, /* brief= */ true).stream())
                 .toList();
+        // The page shows the behaviour changes in a section of their own, so the brief text leaves them out.
         return new PatchPage(
                         patch,
                         lastLine.text(),
                         problems(),
-                        RunPage.Section.ofOutcomes(tests),
+                        /* tables= */ RunPage.Section.ofOutcomes(tests),
                         header,
                         changes(),
                         Objects.requireNonNullElse(coverage, CoverageReport.EMPTY),

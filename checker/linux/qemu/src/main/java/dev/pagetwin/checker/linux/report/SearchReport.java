@@ -44,10 +44,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * specification allows. To see whether a difference does harm later, the search <em>follows</em> it with
  * <em>chains</em> of further calls.
  *
- * @param corpus all that the search has run
- * @param rows the work of each strategy
+ * <p>A <em>strategy</em> is one kind of test, such as races or random programs. The <em>directed</em> strategy makes
+ * the transitions. Work is counted in <em>steps</em>, each the cost of an average call. A failure is <em>known</em> if
+ * the base or a list of known bugs has it too. A failure is <em>private</em> if it may be a security bug, and then no
+ * report may name its calls.
+ * @param corpus the transitions that the search has made, and the totals of its coverage and counters
+ * @param rows for each strategy, how many tests it has run and at what cost
  * @param starts the start states that the search was given
- * @param depth the depth of a complete search ({@code explore}); 0 for a search within a budget ({@code check})
+ * @param depth for {@code linux explore}, which tries every sequence of calls, the length of these sequences; 0 for
+ *     {@code linux check}, which searches within a budget
  * @param comparison the confirmed differences from the base; null if a failure or an interrupt has ended the search
  * @param allKnown whether every failure of the search is known
  * @param ofBase the failures that only the base has shown
@@ -61,20 +66,21 @@ public record SearchReport(
         boolean allKnown,
         List<Finding> ofBase) {
     /**
-     * A behaviour change that has a test result.
+     * A behaviour change that the report shows.
      *
-     * @param culprit names the patch that causes it, once the bisection after the verdict has run
-     * @param file its counterexample
+     * @param culprit names the patch of the series that causes the change. The name is supplied late, since the
+     *     series is bisected only after the verdict
+     * @param file the counterexample file, from which the change can be replayed
      */
     public record ReportedChange(Change change, Supplier<String> culprit, Path file) {}
 
     /** Adds the notes on the search to the summary of a run. */
     public void addTo(KernelSummary summary, List<ReportedChange> changes) {
         List<Transition> transitions = corpus.transitions();
-        long states = transitions.stream().map(Transition::from).distinct().count();
+        long stateCount = transitions.stream().map(Transition::from).distinct().count();
 
         describeStrategies(summary);
-        describeTransitions(summary, transitions, states);
+        describeTransitions(summary, transitions, stateCount);
         describeChains(summary);
         describeValues(summary, transitions);
         describeCounts(summary);
@@ -86,6 +92,7 @@ public record SearchReport(
             summary.line(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
         } else if (corpus.kernels().hasBase()) {
             behaviourChanges = changes;
+            int timingDependent = confirmedDifferences.timed();
             noteLeftOut(
                     summary,
                     corpus.privateDifferences(),
@@ -96,11 +103,13 @@ public record SearchReport(
                     "transitions with a difference that was not confirmed");
             noteLeftOut(
                     summary,
-                    confirmedDifferences.timed(),
+                    timingDependent,
                     "transitions whose differences depend on timing or on page frames");
         }
 
-        Supplier<Record> json = json(transitions, states, behaviourChanges);
+        Supplier<Record> json = json(transitions, stateCount, behaviourChanges);
+        // The data for the HTML report's tables of states and calls. Redaction keeps transitions that may show a
+        // security bug of the base out of these tables.
         Supplier<Record> matrix = () -> Matrix.of(
                 Redaction.transitions(transitions, ofBase),
                 confirmedDifferences == null ? List.of() : confirmedDifferences.changes());
@@ -109,17 +118,18 @@ public record SearchReport(
                 corpus.total().statistics());
     }
 
-    private Supplier<Record> json(List<Transition> transitions, long states, @Nullable List<ReportedChange> changes) {
+    /** Returns a supplier of the search's part of the JSON report. It runs late, when the culprits are known. */
+    private Supplier<Record> json(List<Transition> transitions, long stateCount, @Nullable List<ReportedChange> changes) {
         return () -> new Document(
                 rows.stream().map(StrategyJson::of).toList(),
-                states,
+                stateCount,
                 transitions.size(),
                 transitions.stream().filter(Transition::ranPatch).count(),
                 count(transitions, Result.COMPARED),
                 changes == null ? null : changes.stream().map(ChangeJson::of).toList());
     }
 
-    /** The tests of all strategies, such as {@code 900 transitions, 80 schedules}. */
+    /** Says how many tests each strategy has run, such as {@code 900 transitions, 80 schedules}. */
     private String extent() {
         return rows.stream()
                 .filter(row -> row.run() > 0)
@@ -132,7 +142,8 @@ public record SearchReport(
         String format = "%-15s %9s %-17s%14s %9s";
         summary.line(Topic.TESTED, format.formatted("strategy", "run", "", "possible", "steps"));
         for (Row row : rows) {
-            // A complete search has made every call that can be made, so its possible tests are the tests that it ran.
+            // row.possible() is an estimate, or 0 if there is no bound. A finished explore has made every possible
+            // transition, so the number that it has run is the exact number.
             long possible = isExhaustive() && row.strategy() == Strategy.DIRECTED ? row.run() : row.possible();
             summary.line(
                     Topic.TESTED,
@@ -147,25 +158,28 @@ public record SearchReport(
     }
 
     /** Notes how many states and transitions were tested, and how many were left out or tested only in part. */
-    private void describeTransitions(KernelSummary summary, List<Transition> transitions, long states) {
-        Set<StartState> used = transitions.stream()
+    private void describeTransitions(KernelSummary summary, List<Transition> transitions, long stateCount) {
+        Set<StartState> usedStarts = transitions.stream()
                 .map(transition -> transition.from().start())
                 .collect(Collectors.toSet());
         summary.line(
                 Topic.TESTED,
-                Phrases.count(states, "state")
-                        + " from " + Phrases.count(used.size(), "start state")
+                Phrases.count(stateCount, "state")
+                        + " from " + Phrases.count(usedStarts.size(), "start state")
                         + (isExhaustive() ? "; every call, to depth " + depth : "")
                         + (hasRun(Strategy.RACES) ? "; raced in " + Phrases.count(corpus.racedStates(), "state") : ""));
+        // The start states are called covering, since together they contain every valid pair of values.
         noteLeftOut(
                 summary,
-                starts.stream().filter(start -> !used.contains(start)).count(),
+                starts.stream().filter(start -> !usedStarts.contains(start)).count(),
                 "covering start states, of " + starts.size());
         if (corpus.kernels().hasChangedCode()) {
             describePatchTransitions(
                     summary, transitions.stream().filter(Transition::ranPatch).toList());
         }
         if (depth > 0) {
+            // explore never tries races. In a sequence, only the last call can be any call. The calls before it are
+            // limited to calls that build a state.
             summary.line(
                     Topic.LEFT_OUT,
                     "races" + (depth > 1 ? "; before the last call, all but those that build states" : ""));
@@ -173,6 +187,7 @@ public record SearchReport(
         noteLeftOut(
                 summary, count(transitions, Result.MISSED_PATCH), "read-backs after calls that did not run the patch");
         noteLeftOut(summary, count(transitions, Result.ABANDONED), "transitions that ended early");
+        // In an UNCHECKED program, the specification does not define what the calls read.
         noteLeftOut(
                 summary,
                 transitions.stream()
@@ -182,7 +197,10 @@ public record SearchReport(
         describeFailures(summary, transitions);
     }
 
-    /** Describes the transitions that ran the patch, and the changed branches. */
+    /**
+     * Notes how many transitions ran the patch, and how many changed branches ran. A transition is "compared in full"
+     * if it has run on both kernels, and everything observable was compared.
+     */
     private void describePatchTransitions(KernelSummary summary, List<Transition> patchTransitions) {
         long paths = countPaths(patchTransitions.stream());
         long comparedPaths = countPaths(patchTransitions.stream().filter(transition -> transition.result() == Result.COMPARED));
@@ -224,6 +242,7 @@ public record SearchReport(
         long withheld = count(transitions, Result.FAILED_PRIVATELY);
         long failed = withheld + count(transitions, Result.FAILED);
         if (failed > 0) {
+            // The note reads, for example, "bugs of the base ended 3 transitions".
             String knownBugs = corpus.kernels().hasBase() ? "bugs of the base" : "known bugs";
             String whose = allKnown ? knownBugs : "the failures above";
             summary.background(
@@ -254,10 +273,13 @@ public record SearchReport(
         for (Transition transition : transitions) {
             StartState start = transition.from().start();
             start.values().forEach(unreached::remove);
+            // The transition has made no call beyond building its start state, and has observed the pages.
             boolean observesStartState =
                     transition.after().depth() == 0 && !transition.pages().isEmpty();
             if (observesStartState) {
-                // start.tests(value) says whether this start state counts as a test of the value.
+                // Each value that this start state puts to the test is unconfirmed, unless the observed pages show the
+                // value here or in another transition. start.tests() skips a value that the pages cannot show in this
+                // start state.
                 start.values().stream().filter(start::tests).forEach(unconfirmed::add);
                 start.confirmedBy(transition.pages()).stream()
                         .filter(start::tests)
@@ -277,6 +299,7 @@ public record SearchReport(
         }
     }
 
+    /** Lists values in their standard order, separated by commas. */
     private static String names(Set<Dimension.Value> values) {
         return Dimension.VALUES.stream()
                 .filter(values::contains)
@@ -319,8 +342,8 @@ public record SearchReport(
     }
 
     /**
-     * The program that shows a behaviour change, the other observables that differ, and how far the search has followed
-     * it.
+     * Returns the lines that explain a behaviour change: the program that shows the change, the further observables
+     * (things that a program can see) that differ, and how far the search has followed the change.
      */
     public static List<String> details(Change change, List<Transition> transitions) {
         List<String> lines = new ArrayList<>(
@@ -334,27 +357,29 @@ public record SearchReport(
 
     /** Says how many further calls the search has made after a behaviour change, and whether all of them passed. */
     private static String describeFollowUp(Change change, List<Transition> transitions) {
-        Set<State> changed =
+        Set<State> statesWithChange =
                 change.transitions().stream().map(Transition::after).collect(Collectors.toSet());
+        // The transitions that continue from one of these states, and whose effect the search has checked (judged).
         List<Transition> later = transitions.stream()
-                .filter(transition -> transition.judged() && callsSince(changed, transition.after()) > 0)
+                .filter(transition -> transition.judged() && callsSince(statesWithChange, transition.after()) > 0)
                 .toList();
         if (later.isEmpty()) {
             return "not followed by further calls";
         }
         int longest = later.stream()
-                .mapToInt(transition -> callsSince(changed, transition.after()))
+                .mapToInt(transition -> callsSince(statesWithChange, transition.after()))
                 .max()
                 .orElseThrow();
-        // If a later call has failed, "without harm" is dropped, but the failure is not mentioned. It may be a bug of
-        // the base, or have to be kept private.
+        // If a later call has failed, the text omits "without harm", but does not mention the failure. That failure may
+        // be a bug of the base, or may be private.
         String harm = later.stream().anyMatch(Transition::failed) ? "" : " without harm";
         return "followed" + harm + " by " + chains(later.size(), longest);
     }
 
     /**
      * If the calls that lead to {@code state} pass through one of the {@code earlier} states, returns the number of
-     * calls after the first such state. Otherwise returns 0.
+     * calls after the first such state. Otherwise returns 0. A state's {@code depth()} is its number of calls, and
+     * {@code at(n)} is the state after the first n calls.
      */
     private static int callsSince(Set<State> earlier, State state) {
         for (int depth = 0; depth < state.depth(); depth++) {
@@ -382,6 +407,7 @@ public record SearchReport(
         return String.format(Locale.ROOT, "%,d", value);
     }
 
+    /** The search's part of the JSON report. In this record and the next two, the component names are the JSON keys. */
     private record Document(
             List<StrategyJson> strategies,
             long states,
@@ -396,6 +422,10 @@ public record SearchReport(
         }
     }
 
+    /**
+     * A behaviour change. The observable has the value {@code now} with the patch and {@code was} on the base.
+     * {@code also} names further observables that differ, and {@code patch} names the culprit.
+     */
     private record ChangeJson(
             String signature,
             String category,

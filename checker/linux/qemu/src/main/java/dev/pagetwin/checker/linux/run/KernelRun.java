@@ -53,6 +53,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * as it goes, so that a failure of QEMU loses none. The collections in this record start empty, and the command fills
  * them too.
  *
+ * <p>The <em>base</em> is the kernel without the patch under test. A {@link Finding} is a failure together with the
+ * programs that show it. Its <em>signature</em> is the text that identifies the failure across runs, and a {@link Bug}
+ * is a group of failures that one signature covers. A <em>baseline</em> is a file that lists the signatures of known
+ * failures. To <em>shrink</em> a failure is to minimise its program. MTE is Arm's memory tagging.
+ * @param target the kernels to test, and the options of the command
  * @param summary receives the results and the lines of the report
  * @param runner runs programs on the kernel under test
  * @param base runs programs on the kernel without the patch under test; null if there is no such kernel
@@ -61,10 +66,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param judge repeats and shrinks a failure, and decides whether it is new
  * @param reported the bugs that have a result so far, known ones included
  * @param regressions the failures that the patch is shown to cause, by the name of their result
- * @param tables the pages of the failures, as far as {@link FailurePages} has read them
+ * @param tables for a failure, the table that shows the state of its program's pages after each call.
+ *     {@link FailurePages} fills this cache
  * @param samples a few programs that represent the searches: the failing ones, and some for each path through the
- *     patch. They are later run on the base, to cover deleted lines.
- * @param hits the calls of the searches that ran changed code, each as the state that it leads to
+ *     patch. They later run on the base, to measure the coverage of the lines that the patch deletes
+ * @param hits the tested calls that ran code which the patch changes. Each is given as the state after the call
  * @param ranOnBase the instructions of the base that count towards the coverage of deleted lines
  */
 public record KernelRun(
@@ -96,8 +102,10 @@ public record KernelRun(
             RunContext givenContext,
             KernelSummary summary,
             Consumer<KernelRun> command) {
+        // The same context, with one progress bar for the whole run.
         RunContext context = OverallProgress.in(givenContext);
         KernelRun run = null;
+        // The errors of the executor, pagetwin's test program in the guest, while the base boots. Null without a base.
         List<ExecutorError> errorsOfBase = null;
         try {
             context.progress().at("booting", /* steps= */ 0, /* max= */ 0);
@@ -112,6 +120,8 @@ public record KernelRun(
         } catch (GuestException e) {
             summary.add(new GuestError("guest", e, context.stop().requested()));
         } catch (Runner.Crash crash) {
+            // The kernel has crashed with no test call made. Add two results: the crash, and the fact that it has
+            // prevented the tests.
             reportBootErrors(errorsOfBase, crash.bootErrors(), context, summary);
             BootCrash evidence = new BootCrash(crash.failure());
             summary.add(evidence);
@@ -159,11 +169,12 @@ public record KernelRun(
     }
 
     /**
-     * Reports the requests of the executor (the test program in the guest) that failed at boot. A request that fails
-     * here but succeeds on the base is a regression. Returns whether this regression fails the run. No tests should run
-     * then, since they would only show its consequences.
+     * Reports the operations that have failed while the executor prepared the guest at boot, such as a write to a sysfs
+     * file. An operation that fails on the tested kernel but succeeds on the base is a regression. Returns whether such
+     * a regression fails the run. No tests should run then, since they would only show its consequences.
      *
      * @param errorsOfBase the errors at the boot of the base; null without a base
+     * @param errors the errors at the boot of the tested kernel
      */
     private static boolean reportBootErrors(
             @Nullable List<ExecutorError> errorsOfBase,
@@ -171,29 +182,33 @@ public record KernelRun(
             RunContext context,
             KernelSummary summary) {
         summary.addBootErrors(errors);
-        List<ExecutorError> added = errorsOfBase == null ? List.of() : ExecutorError.added(errorsOfBase, errors);
-        if (added.isEmpty()) {
+        List<ExecutorError> newErrors = errorsOfBase == null ? List.of() : ExecutorError.added(errorsOfBase, errors);
+        if (newErrors.isEmpty()) {
             return false;
         }
-        BootRegression regression = new BootRegression(added);
+        BootRegression regression = new BootRegression(newErrors);
         summary.add(regression);
-        added.stream()
+        newErrors.stream()
                 .filter(ExecutorError::isMissingFile)
                 .forEach(error -> summary.line(
                         Topic.SKIPPED, "the executor's " + error.request() + ": only the base has that file"));
         return context.fails(VerdictTable.judge(regression));
     }
 
-    /** Checks that the kernel has accepted each {@code --set}, and notes the versions of the tools. */
+    /**
+     * Checks that the kernel has accepted each {@code --set}, the option that writes a value to a file such as a
+     * sysctl. Also notes the versions of the tools, and whether the guest is slow to reset.
+     */
     private static void checkGuest(VmConfig vm, Runner runner, KernelSummary summary) {
         vm.refusedSettings(runner.vm()).forEach((setting, error) -> {
             String expected = error.equals("ENOENT") ? "a file that it has" : "a value that it takes";
             throw new BadInput("--set " + setting + ": the kernel returns " + error + ", expected " + expected);
         });
         vm.host().versions().lines().forEach(line -> summary.detail(Topic.TOOLS, line));
-        String slow = runner.vm().slowBecause();
-        if (slow != null) {
-            summary.line(Topic.NOTE, "each return to the initial state costs a boot: " + slow);
+        // Null if this QEMU can restore snapshots. Otherwise the reason why it cannot.
+        String whyNoSnapshots = runner.vm().slowBecause();
+        if (whyNoSnapshots != null) {
+            summary.line(Topic.NOTE, "each return to the initial state costs a boot: " + whyNoSnapshots);
         }
     }
 
@@ -202,23 +217,27 @@ public record KernelRun(
      */
     private static void reportMemoryOptions(VmConfig vm, Runner runner, KernelSummary summary) {
         if (MemoryOptions.anyIn(vm)) {
+            // Go to the state after the boot, with the default setup.
             runner.reset(Call.of(CallType.SETUP));
             summary.line(Topic.GUEST, String.join(", ", MemoryOptions.inForce(runner.vm())));
         }
     }
 
     /**
-     * Returns the signatures of the known failures: from {@code --baseline}, or else from the target's default lists.
+     * Returns the signatures of the known failures: from the file of {@code --baseline} if that option is given, and
+     * otherwise from the default baselines that come with pagetwin.
      */
     private static List<Signature> readBaseline(
             KernelTarget target, String release, RunContext context, KernelSummary summary) {
         Stream<Baseline> baselines = Stream.of(context.baseline());
-        // target.known() has the files of the default lists.
-        // Compare by identity: an empty --baseline equals NONE, but must turn the default lists off.
-        if (!target.known().isEmpty() && context.baseline() == Baseline.NONE) {
-            List<Path> files = target.known();
+        List<Path> defaultFiles = target.known();
+        // Compare by identity: an empty --baseline file equals NONE, but must turn the default baselines off.
+        boolean userGaveBaseline = context.baseline() != Baseline.NONE;
+        if (!defaultFiles.isEmpty() && !userGaveBaseline) {
+            List<Path> files = defaultFiles;
             if (target.base() == null) {
-                // Keep only the lists of bugs that this release still has.
+                // Without a base, the baselines alone excuse failures. So keep only the files whose bugs are not fixed
+                // in this release, and tell the user which files these are.
                 files = StockBaselines.unfixedIn(release, files);
                 String names = files.stream()
                         .map(file -> String.valueOf(file.getFileName()))
@@ -237,12 +256,19 @@ public record KernelRun(
                 .toList();
     }
 
-    /** The signatures of the failures that a kernel without a base is known to have. */
+    /**
+     * The signatures that excuse a failure by themselves. Empty if there is a base, since the base then decides what is
+     * known.
+     */
     Set<String> listedFailures() {
         return base == null ? baseline.stream().map(Signature::toString).collect(Collectors.toSet()) : Set.of();
     }
 
-    /** The writer of counterexamples and results for this kernel. */
+    /**
+     * Returns the object that turns a bug into a test result, and saves its program as a counterexample file. That
+     * object assumes that a released kernel may fail in the same way, and so withholds the details of a possible
+     * security bug.
+     */
     public KernelFailures failures() {
         return new KernelFailures(target, features, context, Redaction.Exposure.SAME_FAILURE);
     }
@@ -253,14 +279,16 @@ public record KernelRun(
     }
 
     /**
-     * Reports a bug that a search strategy has found, and writes its counterexample. A new bug is dropped if a bug that
-     * was reported earlier covers it.
+     * Reports a bug that a search strategy has found, and writes its counterexample. A new bug is dropped if it is only
+     * a case of a bug that was reported earlier.
      */
     public void report(Bug bug, String strategy) {
         if (bug.known() || reported.stream().noneMatch(seen -> seen.covers(bug))) {
+            // found() writes the counterexample and makes the result. explain() adds the states of the program's pages.
             TestResult test = new FailurePages(this).explain(failures().found(bug), bug);
+            // Whether the report must leave out the details, since they may show a security bug.
             boolean withheld = failures().of(bug).withheld(bug.finding());
-            // The attempts are the runs that triage has made to judge the bug.
+            // The attempts are the runs that the judge has made to decide whether the bug is new.
             if (!bug.attempts().isEmpty()) {
                 summary.detail(Topic.TRIAGE, TriageLog.text(test.name(), bug.attempts(), withheld));
             }
@@ -293,6 +321,7 @@ public record KernelRun(
         reported.add(bug);
         if (failures().isOfPatch(bug) && !context.baseline().accepts(test.signature())) {
             regressions.put(test.name(), bug.finding());
+            // Failing programs go to the front of the samples.
             samples.add(0, bug.finding().program());
         }
     }
@@ -318,15 +347,17 @@ public record KernelRun(
 
     /**
      * Returns a failure of the base, shrunk, if the patch fixes it, and otherwise null. The failure is fixed if the
-     * patched kernel does not have it, and if a judge with the two kernels swapped calls it new.
+     * patched kernel does not have it, and if a judge with the two kernels swapped calls it new. The patched kernel
+     * must also run the program to its end, with the same results before the failure. Otherwise a patch that merely
+     * refuses the calls would count as a fix.
      */
     private @Nullable Finding confirmFix(Finding baseFailure) {
         Runner unpatched = base;
         if (unpatched == null || !canShowFix(baseFailure) || failsOnPatchedKernel(baseFailure)) {
             return null;
         }
-        // The base takes the place of the tested kernel, and has no changed code.
-        Judge reversed = new Judge(unpatched, features, runner, new BitSet(), baseline, context.stop());
+        // The base takes the place of the tested kernel, and the patched kernel acts as its base.
+        Judge reversed = new Judge(unpatched, features, runner, /* changedCode= */ new BitSet(), baseline, context.stop());
         if (reversed.judge(baseFailure, /* shrink= */ true) instanceof Judgement.New fixed
                 && fixed.finding().completesAlikeOn(runner, unpatched)) {
             return fixed.finding();
@@ -335,8 +366,8 @@ public record KernelRun(
     }
 
     /**
-     * Whether a pass of this program shows a fix. That is not so if it has a race or kills a process: any patch moves
-     * the timing, so the bug may still be there.
+     * Whether it proves a fix if the patched kernel passes the programs of this failure. It proves nothing if a program
+     * has a race or kills a process: any patch shifts the timing, so the bug may still be there.
      */
     static boolean canShowFix(Finding finding) {
         return finding.programs().stream().noneMatch(program -> program.uses(Arg.RACE) || program.uses(Arg.KILL));
@@ -350,6 +381,7 @@ public record KernelRun(
     
     /** Returns the bug for a judged failure that was seen once. */
     Bug asBug(Finding finding, Judgement judgement) {
+        // harmsBase() says whether the programs may show a security bug of the base, and so must be kept private.
         return new Bug(finding.signature(), judgement, /* count= */ 1, judge.harmsBase(finding));
     }
 }

@@ -55,6 +55,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * base's <em>index</em> records which transitions reach each kernel function, so that the search of a patch can begin
  * with the transitions that reach the changed functions. {@link IndexCache} provides the index. Budgets are counted in
  * <em>steps</em>, each the work of an average call.
+ *
+ * <p>A <em>counterexample</em> is a saved test that once showed a bug. Those that come from the model of the kernel
+ * consist of steps that each model a kernel function. The <em>replay</em> strategy runs counterexamples, and the
+ * <em>directed</em> strategy makes transitions. A <em>share</em> is a source of tests together with its weight in the
+ * budget.
  */
 public final class KernelSearch {
     /** The share of the remaining progress bar that the early search without the index takes. */
@@ -64,23 +69,25 @@ public final class KernelSearch {
     private static final double SEARCH_PROGRESS = 0.85;
 
     /**
-     * The corpus entries up to this rank become the run's sample programs. An entry's rank says how valuable its
-     * discovery was, with 0 as the best. Together these entries take each known path through the changed functions.
+     * The worst rank that {@link #keepSamples} accepts. A corpus entry is a transition that has discovered something
+     * new, and its rank says how valuable the discovery was, with 0 as the best. The entries up to this rank take each
+     * known path through the changed functions.
      */
     private static final int MAX_SAMPLE_RANK = 2;
 
     /**
      * The additional inputs of a search on a source tree, as opposed to a kernel image.
      *
+     * @param kernels the kernels that were built from the tree, with and without the patch
      * @param indexing null to search without an index
      * @param features derives the features of the base from the features of the tested kernel
      * @param policy how differences in behaviour from the base are reported
-     * @param incomplete gets the instructions that have run, and returns whether so many changed lines have not run
-     *     that the search should be extended
+     * @param incomplete is given the kernel instructions that have run. Returns true if the coverage of the changed
+     *     lines is still too low, so that the search should be extended
      * @param firstTransitions transitions to make before the index's transitions, each given as the state after its
      *     call
-     * @param sourceFunctions the names of the changed functions; without an index, the counterexamples whose last step
-     *     models one of these functions are replayed first
+     * @param sourceFunctions the names of the functions that the patch changes in the source. Without an index, a
+     *     counterexample is replayed first if its last step models one of these functions
      */
     public record Tree(
             BuiltTree kernels,
@@ -95,8 +102,8 @@ public final class KernelSearch {
      * How a search gets the base's index.
      *
      * @param budget the work of building the index
-     * @param stepsBefore the length of an early search without the index; if that finds a new failure, no index is
-     *     needed
+     * @param stepsBefore the steps of the <em>early search</em>, which runs before the index is built; 0 for none. If
+     *     the early search finds a new failure, no index is needed
      */
     public record Indexing(SearchBudget budget, long stepsBefore) {}
 
@@ -115,12 +122,16 @@ public final class KernelSearch {
     /** Describes the guests and the patch, for a cluster's workers and as the key of saved results. */
     private final Campaign campaign;
 
+    /** The tested kernel and its base, as the search sees them. */
     private final Kernels kernels;
 
     /** The start states that this kernel supports. */
     private final StartStates validStarts;
 
-    /** The directory of {@code --resume}, or null. */
+    /**
+     * The directory in which {@code --resume} saves results, so that a later run can continue. Null without that
+     * option.
+     */
     private final @Nullable Store resumeStore;
 
     private final long seed;
@@ -132,29 +143,31 @@ public final class KernelSearch {
         this.run = run;
         this.target = run.target();
         this.context = run.context();
-        VmConfig base = target.base();
-        Runner unpatched = run.base();
+        VmConfig baseVm = target.base();
+        Runner baseRunner = run.base();
+        // Both baseVm and baseRunner are null if there is no base. This bit set has the changed instructions.
         BitSet changed = target.vm().changedCode();
         List<KernelFunction> functions =
                 changed.isEmpty() ? List.of() : run.runner().functions();
-        Patch patch = Patch.of(changed, functions, base == null ? new BitSet() : base.changedCode());
+        BitSet changedInBase = baseVm == null ? new BitSet() : baseVm.changedCode();
+        Patch patch = Patch.of(changed, functions, changedInBase);
         changedFunctions.addAll(functions.stream()
                 .filter(function -> function.has(patch.changed()))
                 .map(KernelFunction::name)
                 .toList());
-        this.campaign = new Campaign(target.vm(), base, run.features(), patch);
+        this.campaign = new Campaign(target.vm(), baseVm, run.features(), patch);
         this.kernels =
-                new Kernels(run.features(), patch, run.runner().image(), unpatched == null ? null : unpatched.image());
+                new Kernels(run.features(), patch, run.runner().image(), baseRunner == null ? null : baseRunner.image());
         this.validStarts = new StartStates(run.features());
 
-        // A resumed search reuses its saved seed, unless the user gives one.
         Path resume = target.search().resume();
         // The results may show security bugs, so they go to a subdirectory that only the user can read.
         Store store = resume == null ? null : new Store(resume.resolve("private"), campaign, context.errors());
+        // A resumed search reuses its saved seed, unless the user gives a seed.
         boolean userGaveSeed = target.search().seeded();
-        Seed earlier = store == null || userGaveSeed ? null : store.read("seed", Seed.class);
+        Seed savedSeed = store == null || userGaveSeed ? null : store.read("seed", Seed.class);
         this.resumeStore = store;
-        this.seed = earlier == null ? context.seed() : earlier.value;
+        this.seed = savedSeed == null ? context.seed() : savedSeed.value;
         if (store != null) {
             store.write("seed", new Seed(seed));
         }
@@ -176,9 +189,11 @@ public final class KernelSearch {
      * Searches with the chosen strategies, within a budget. The failures go to the run's summary.
      *
      * @param tree null for a kernel image
-     * @return the transitions that ran changed code, for the {@link Tree#firstTransitions} of a further search
+     * @return the transitions that ran changed code, each as the state after its call. A later search, for example on
+     *     a kernel with lockdep, can take them as its {@link Tree#firstTransitions}
      */
     public List<State> check(@Nullable Tree tree) {
+        // target.regressions() has the paths of the counterexample files.
         List<KernelInput> counterexamples =
                 target.regressions().stream().map(KernelInputs::read).toList();
         reportSkippedStrategies(target.search().strategies());
@@ -186,7 +201,8 @@ public final class KernelSearch {
         Triage triage = new Triage(run, target.failFast(), needsMoreCoverage);
         Search search = chooseSearch(tree, counterexamples, triage);
         SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
-        runAndReport(search, budget, triage, /* depth= */ 0, tree == null ? ChangeResults.Policy.LENIENT : tree.policy);
+        ChangeResults.Policy policy = tree == null ? ChangeResults.Policy.LENIENT : tree.policy;
+        runAndReport(search, budget, triage, /* depth= */ 0, policy);
         return transitionsThatRanPatch(search.corpus);
     }
 
@@ -199,8 +215,10 @@ public final class KernelSearch {
      * @param counterexamples the counterexamples to replay
      */
     private Search chooseSearch(@Nullable Tree tree, List<KernelInput> counterexamples, Triage triage) {
+        // Dice are random generators. The early search gets its own, so that its draws do not affect the main search.
         Dice dice = new Dice(seed);
         Dice earlyDice = dice.split();
+        // A short list of start states in which every valid pair of conditions occurs.
         List<StartState> starts = validStarts.covering(earlyDice);
         Indexing indexing = tree == null ? null : tree.indexing;
         // An index helps only if there is a base, and changed code to aim at.
@@ -212,6 +230,7 @@ public final class KernelSearch {
             Search early = planCheck(tree, /* index= */ null, counterexamples, starts, earlyDice);
             run.releaseVms();
             OverallProgress.stage(context, EARLY_PROGRESS);
+            // Run the early search. The result is true if a new failure or an interrupt has decided the run.
             if (triage.decidesWithin(indexing.stepsBefore, early.corpus, early.scheduler, early.engine)) {
                 run.summary().detail(Topic.SEARCHED, "without the base's index");
                 return early;
@@ -225,6 +244,7 @@ public final class KernelSearch {
         }
         Index index = new IndexCache(run).loadOrBuild(tree, indexing.budget, counterexamples);
         if (index != null) {
+            // Building the index has run tests on the base. Tell triage about their failures, which the patch may fix.
             index.failures().forEach(triage::failsOnBase);
         }
         return planCheck(tree, index, counterexamples, starts, dice);
@@ -238,7 +258,8 @@ public final class KernelSearch {
             List<StartState> starts,
             Dice dice) {
         Set<Strategy> chosen = target.search().strategies();
-        // A counterexample is redundant if, according to the index, it adds no path through the changed functions.
+        // The names of the counterexamples that need no replay: according to the index, they add no path through the
+        // changed functions. This is used only if the directed strategy runs too.
         Set<String> redundant = index != null && chosen.contains(Strategy.DIRECTED)
                 ? index.redundant(names(counterexamples), this::isChanged)
                 : Set.of();
@@ -247,17 +268,18 @@ public final class KernelSearch {
         // Without an index, the best guess is the counterexamples whose last step models a changed function. These
         // "related" counterexamples get their own share of the budget, and run first.
         boolean prefersRelated = index == null && chosen.contains(Strategy.REPLAY);
-        Set<String> functions = tree != null && prefersRelated ? tree.sourceFunctions : Set.of();
+        Set<String> relatedFunctions = tree != null && prefersRelated ? tree.sourceFunctions : Set.of();
         List<KernelInput> related = counterexamples.stream()
-                .filter(input -> input.endsIn(functions))
+                .filter(input -> input.endsIn(relatedFunctions))
                 .toList();
         List<KernelInput> others = counterexamples.stream()
-                .filter(input -> !input.endsIn(functions))
+                .filter(input -> !input.endsIn(relatedFunctions))
                 .toList();
         SearchPlan plan = new SearchPlan(
                 new Corpus(kernels, /* indexing= */ false), starts, seedTransitions(tree, index), others, dice);
         List<Scheduler.Share> shares = new ArrayList<>(plan.forCheck(chosen, redundant, changedFiles));
         if (tree != null && !tree.firstTransitions.isEmpty()) {
+            // The given first transitions also get a share of their own: half of the budget until they have all run.
             shares.add(plan.forGiven(seedTransitions(tree, /* index= */ null)));
         }
         if (!related.isEmpty()) {
@@ -271,7 +293,8 @@ public final class KernelSearch {
     }
 
     /**
-     * Starts the engine for a plan. With {@code --resume}, it saves each result and reuses saved ones.
+     * Starts the engine for a plan. With {@code --resume}, a {@link Journal} wraps the engine. The journal saves the
+     * result of each job, and answers a job from the saved results if it can.
      *
      * @param stepsAlone the number of steps for which the engine uses only one thread
      */
@@ -296,7 +319,7 @@ public final class KernelSearch {
         if (index != null) {
             seeds.addAll(index.entering(this::isChanged));
         }
-        // The patch may have broken a feature that a state uses.
+        // Drop a transition if the tested kernel cannot build its start state. The patch may have broken a feature.
         seeds.removeIf(state -> !validStarts.contains(state.start()));
         return seeds;
     }
@@ -311,6 +334,7 @@ public final class KernelSearch {
     private void reportSkippedStrategies(Set<Strategy> chosen) {
         for (Strategy strategy : Strategy.values()) {
             if (!chosen.contains(strategy)) {
+                // The directed strategy runs even if it was not chosen, when a chosen strategy needs its transitions.
                 String remark = SearchPlan.runs(strategy, chosen) ? "; it only finds calls for the others" : "";
                 run.summary().line(Topic.SKIPPED, strategy + ", because of --strategy" + remark);
                 run.summary().caveat("only some strategies ran");
@@ -318,7 +342,9 @@ public final class KernelSearch {
         }
     }
 
-    /** The transitions that ran changed code, by rank, each as the state that it leads to. */
+    /**
+     * The transitions that ran changed code, with the most valuable first. Each is given as the state after its call.
+     */
     private static List<State> transitionsThatRanPatch(Corpus corpus) {
         return corpus.entries().stream()
                 .sorted(Comparator.comparingInt(Corpus.Entry::rank))
@@ -354,8 +380,11 @@ public final class KernelSearch {
     private void runAndReport(
             Search search, SearchBudget budget, Triage triage, int depth, ChangeResults.Policy policy) {
         Corpus corpus = search.corpus;
+        // Hand this thread's booted guests over to the threads of the search.
         run.releaseVms();
         OverallProgress.stage(context, SEARCH_PROGRESS);
+        // This runs the whole search. It returns the confirmed differences from the base, or null if a failure or an
+        // interrupt has ended the search.
         Comparison comparison = triage.run(corpus, search.scheduler, search.engine, budget);
 
         if (search.engine instanceof Journal journal) {
@@ -367,26 +396,32 @@ public final class KernelSearch {
 
         keepSamples(corpus);
         run.summary().detail(Topic.SEARCHED, "seed " + seed);
+        // Note how the user can repeat this search.
         target.search().rerun().forEach(line -> run.summary().detail(Topic.RERUN, line));
 
         run.summary().addReplayed(corpus.total().replayed());
         run.summary().reportMissingFeatures(run.features());
 
-        // There is a comparison only if neither a failure nor an interrupt has ended the search.
+        // Report the behaviour changes: the differences from the base that the specification allows.
         List<SearchReport.ReportedChange> changes = List.of();
         if (comparison != null && corpus.kernels().hasBase()) {
             changes = new ChangeResults(run, policy).add(comparison.changes(), corpus);
         }
         List<Scheduler.Row> rows = search.scheduler.rows();
+        // The search has finished without a new failure. Add a result that says whether it has tested enough to pass.
         if (comparison != null && triage.allKnown()) {
             run.summary().add(SearchExtent.of(corpus, rows));
         }
         new SearchReport(corpus, rows, search.starts, depth, comparison, triage.allKnown(), triage.baseFailures())
                 .addTo(run.summary(), changes);
+        // Report which failures of the base the patch has fixed.
         run.findFixed(triage.baseFailures());
     }
 
-    /** Keeps a few programs for each path through the patch. They later measure the deleted lines on the base. */
+    /**
+     * Keeps a few programs for each path through the patch. These samples later run on the base, to measure the
+     * coverage of the lines that the patch deletes.
+     */
     private void keepSamples(Corpus corpus) {
         for (Corpus.Entry entry : corpus.entries()) {
             if (entry.transition().ranPatch() && entry.rank() <= MAX_SAMPLE_RANK) {

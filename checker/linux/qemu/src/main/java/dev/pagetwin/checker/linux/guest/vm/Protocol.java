@@ -24,6 +24,11 @@ import java.util.List;
  *
  * <p>The format is defined only here. {@link ProtocolHeader} generates {@code protocol.h} for the two C programs, so
  * each enum constant is sent as its ordinal. All numbers are little-endian.
+ *
+ * <p>A <em>program</em> is a setup and a list of <em>calls</em>, most of which are one system call. A <em>user's
+ * program</em> is instead an ordinary executable that runs in the guest. The <em>initial state</em> is the guest right
+ * after its boot. A <em>frame</em> is a physical page. Memory holds data and MTE <em>tags</em>, with one tag for each
+ * 16-byte <em>granule</em>.
  */
 public final class Protocol {
     /** The most calls in a program, with its setup. */
@@ -38,13 +43,21 @@ public final class Protocol {
     /** The instruction by which the executor calls the plugin: {@code movz xzr, 0x7e57}, which does nothing. */
     public static final int HYPERCALL = 0xd28fcaff;
 
-    /** The initial value of every byte of a free page, and of a loop device's slots. */
+    /**
+     * The value of every byte of a free page, and of the swap slots on a loop device, in the initial state. A call that
+     * reads this value has seen memory that nobody has initialised.
+     */
     public static final int STALE_DATA = 99;
 
-    /** The tag of every granule of a free page in the initial state. */
+    /**
+     * The tag of every granule of a free page in the initial state. It serves the same purpose as {@link #STALE_DATA}.
+     */
     public static final int STALE_TAG = 9;
 
-    /** How many pages the call {@code observe} reports: the first, a middle and the last one of its range. */
+    /**
+     * The call {@code observe} reports the state of this many pages: the first, a middle and the last page of its
+     * range.
+     */
     public static final int SAMPLES = 3;
 
     /** The exit code of a process that cannot go on after an {@link ExecutorError}. */
@@ -54,11 +67,12 @@ public final class Protocol {
     public static final String KERNEL_PAGE_TABLES = "/plugin/kernel_page_tables";
 
     /**
-     * Two special values for the {@code count} of a {@code struct block} in a coverage message. They mean that the
-     * block stands for a branch that the patch has changed, and tell which way the branch went.
+     * A special value for the {@code count} of a {@code struct block}. A block normally reports {@code count} kernel
+     * instructions that have run. With this value it reports that a branch in the patch was not taken.
      */
     static final int BRANCH_NOT_TAKEN = 1 << 16;
 
+    /** Like {@link #BRANCH_NOT_TAKEN}, for a branch that was taken. */
     static final int BRANCH_TAKEN = 2 << 16;
     /**
      * The initramfs file with the environment variables, absolute path and arguments of a user's program, each followed
@@ -72,6 +86,7 @@ public final class Protocol {
     /** The initramfs file with the start of an ext4 image, which is the working directory of a user's program. */
     public static final String COMMAND_DISK = "work.img";
 
+    /** The full size of the ext4 image of {@link #COMMAND_DISK}. */
     public static final int COMMAND_DISK_MEGABYTES = 512;
 
     /** The guest time that a user's program may take. */
@@ -86,10 +101,15 @@ public final class Protocol {
     static final int RAM_BASE = 1 << 30;
     /** Stands for the number of a call where there is none, as for a program that does not pause. */
     static final int NO_CALL = -1;
-    /** The most {@link Setting}s of a guest, and the sizes of the two fields of {@code struct setting}. */
+    /**
+     * The most {@link Setting}s of a guest. A setting is a line that the executor writes at boot to a file such as a
+     * sysctl.
+     */
     public static final int MAX_SETTINGS = 64;
 
+    /** The bytes for the path of a setting's file. */
     static final int SETTING_PATH_SIZE = 200;
+    /** The bytes for the line that a setting writes. The text of a {@code struct error} has the same size. */
     static final int SETTING_LINE_SIZE = 800;
     /** The number of NUMA nodes. */
     static final int NODES = 2;
@@ -99,14 +119,27 @@ public final class Protocol {
     /** The size of the field {@code path} of {@code struct request}. */
     static final int PATH_SIZE = 112;
 
-    /** The integer fields of {@code struct request}. */
+    /** The number of {@code int} fields at the start of {@code struct request}. */
     private static final int REQUEST_INTS = 5;
 
     private static final Arg[] ARGS = Arg.values();
     /** The size of an encoded call: its type, and a value for every {@link Arg}. */
     private static final int CALL_BYTES = Integer.BYTES * (1 + ARGS.length);
 
-    /** The payloads of requests and messages, as C declares them. */
+    /**
+     * The payloads of requests and messages, as C declares them. This text is copied into {@code protocol.h}, which
+     * also defines the constants in it and {@code struct call}.
+     *
+     * <ul>
+     *   <li>{@code request}, {@code setting} and {@code call} go from Java to the guest.
+     *   <li>{@code access}, {@code result}, {@code error}, {@code point}, {@code cost} and {@code page_state} are the
+     *       payloads of the {@link Message}s with these names.
+     *   <li>{@code range} is the payload of {@link Message#BEGIN}, {@code block} of {@link Message#COVERAGE},
+     *       {@code touch} of {@link Message#FOOTPRINT}, and {@code event} of {@link Message#EVENTS}.
+     *   <li>{@code frame}, {@code slot} (a swap slot) and {@code mapping} make up a {@link Message#STATE}.
+     *   <li>{@code message} is the buffer that the executor passes to the plugin in a hypercall.
+     * </ul>
+     */
     static final String STRUCTS = """
             typedef unsigned char u8;
             typedef unsigned short u16;
@@ -150,7 +183,9 @@ public final class Protocol {
             } __attribute__((aligned(1024)));
             """;
 
-    /** What Java asks of the guest. The argument is the field {@code argument} of {@code struct request}. */
+    /**
+     * What Java asks of the guest. Below, "the argument" means the field {@code argument} of {@code struct request}.
+     */
     enum Request {
         /** Runs a program, or continues a paused one. Pauses before the call whose number is the argument. */
         RUN,
@@ -158,31 +193,38 @@ public final class Protocol {
         SETTLE,
         /** Reads a file. */
         READ,
-        /** Fills recently freed pages with data, and with tags if the argument is 1. */
+        /**
+         * Overwrites recently freed pages, so that a later use of their old contents shows. If the argument is 1, their
+         * tags are overwritten too.
+         */
         SCRIBBLE,
         /**
-         * Appends to a file, or makes a directory. The bytes are sent in place of calls, and the argument is their
-         * number.
+         * Appends to a file, or makes a directory. The bytes follow the request, where {@link #RUN} has its calls. The
+         * argument is the number of bytes.
          */
         WRITE,
-        /** See {@link Vm#execute}. */
+        /** Starts the user's program. See {@link Vm#execute}. */
         EXECUTE,
-        /** See {@link Vm#proceed}. */
+        /** Lets the user's program run a little further. See {@link Vm#proceed}. */
         PROCEED,
         /** Saves the {@link Snapshot} that the argument names. There is no answer. */
         SAVE,
-        /** Restores a {@link Snapshot}, without an answer. No other request may follow a panic or a stall. */
+        /**
+         * Restores a {@link Snapshot}, without an answer. After a panic or a stall, this is the only request allowed.
+         */
         RESTORE,
         /**
-         * Installs {@link Hooks} for the next request. The request is followed by the number of hooks, and by the
-         * instruction and kind of each. There is no answer.
+         * Installs {@link Hooks} for the next request. A hook is an action that the plugin takes when the kernel
+         * reaches a given instruction. There is no answer.
          */
         HOOKS
     }
 
-    /** The two snapshots that the plugin keeps: the state after boot, and the state that {@link Vm#save} has saved. */
+    /** The two snapshots of the guest that the plugin keeps. */
     enum Snapshot {
+        /** The state after the boot. */
         INITIAL,
+        /** The state that {@link Vm#save} has saved last. */
         POINT
     }
 
@@ -211,15 +253,15 @@ public final class Protocol {
         ACCESS,
         /** A call has returned: a {@link Trace.Completion}. */
         RESULT,
-        /** See {@link Trace#pageTables}. */
+        /** The page table entries of the pages under test, after a step. */
         PAGE_TABLES,
-        /** See {@link Trace#pageStates}. */
+        /** The states of the pages that an {@code observe} call has looked at. */
         PAGE_STATES,
-        /** A {@link Trace.Cost}. */
+        /** The instructions, TLB invalidations and page faults of a call: a {@link Trace.Cost}. */
         COST,
-        /** A {@link Trace.Point}. */
+        /** A moment in a call at which a racing call could start: a {@link Trace.Point}. */
         POINT,
-        /** See {@link Trace#interrupt}. */
+        /** The moment at which a CPU first took an interrupt during a call. */
         INTERRUPT,
         /** A {@link Footprint}: the kernel memory that a call has accessed. */
         FOOTPRINT,
@@ -227,9 +269,12 @@ public final class Protocol {
         TEXT,
         /** Blocks of kernel code that have run. */
         COVERAGE,
-        /** Events for the {@link MmuTrace}. */
+        /** Operations on page tables and TLBs; see {@link Event}. */
         EVENTS,
-        /** A {@link GuestState}; empty if the kernel was not at rest. */
+        /**
+         * The kernel's frames, swap slots and mappings after a step: a {@link GuestState}. Empty if the kernel was
+         * still at work on user memory.
+         */
         STATE,
         /** A number of instructions that the guest has run. */
         WORK,
@@ -239,28 +284,30 @@ public final class Protocol {
         STALL,
         /** The machine has reset itself, as it does after a panic. */
         RESET,
-        /** What this QEMU lacks for snapshots. */
+        /** This QEMU cannot take snapshots. Carries what it lacks. */
         LACKING,
-        /** The plugin has installed the fast paths of {@code fastpath.c}. */
+        /** The plugin has installed the fast paths of {@code fastpath.c}, which speed up QEMU. */
         FAST_PATHS,
         /** The sequence number of a record of the kernel log, and its text so far. */
         LOG,
-        /** A {@link Hooks.Entry}: the addresses of the stack. */
+        /** The kernel stack of a call at the moment when a racing call begins: a {@link Hooks.Entry}. */
         ENTRY,
         /** The guest waits for gdb. */
         STOPPED,
-        /** An {@link ExecutorError}. */
+        /** An operation that the executor needs for its own work has failed: an {@link ExecutorError}. */
         ERROR
     }
 
     /**
-     * The types of {@code struct event}, which {@link MmuTrace} decodes. The event of a TLBI or a DSB has the
-     * instruction in {@code was}, and its operand in {@code now}.
+     * The types of {@code struct event}, which {@link MmuTrace} decodes. The plugin reports these events so that Java
+     * can check the kernel's handling of page tables and TLBs. The fields {@code was}, {@code now} and {@code atomic}
+     * are named after their use in a {@link #STORE}, and other types reuse them. For a TLBI or a DSB, {@code was} has
+     * the instruction and {@code now} has its operand.
      */
     enum Event {
         /** A page table entry was changed from {@code was} to {@code now}. */
         STORE,
-        /** An invalid PTE was set to another invalid value, {@code now}. */
+        /** An invalid PTE was set to another invalid value, {@code now}, such as a swap entry. */
         PLACEHOLDER,
         /** A TLB invalidation instruction. */
         TLBI,
@@ -279,13 +326,17 @@ public final class Protocol {
         FILL,
         /** Tags of a frame were written. */
         TAG_FILL,
-        /** A DMB or a store-release. */
+        /** An instruction that orders earlier stores before later ones: a DMB or a store-release. */
         ORDER,
-        /** A frame was given a clean entry, and its folio is clean too. */
+        /**
+         * A frame was mapped by a page table entry without the dirty bit, and the frame's folio is not dirty either.
+         */
         CLEAN_FOLIO,
         /** A thread has dropped a spinlock. */
         UNLOCK,
-        /** Frames went to or came from the page allocator. {@code now} has their order. */
+        /**
+         * Frames went to or came from the page allocator. {@code now} has their order, that is log2 of their number.
+         */
         RECYCLE,
         /** An address space has ended. */
         END
@@ -293,18 +344,22 @@ public final class Protocol {
 
     private Protocol() {}
 
-    /** Encodes the plugin's first input: the changed instructions and the settings, each after its size in bytes. */
+    /**
+     * Encodes the plugin's first input. It has two parts, each preceded by its size in bytes: the bitmap of the
+     * instructions that the patch changes, and the settings.
+     */
     static byte[] boot(BitSet changedCode, List<Setting> settings) {
         byte[] bits = changedCode.toByteArray();
-        int size = settings.size() * (SETTING_PATH_SIZE + SETTING_LINE_SIZE);
-        ByteBuffer bytes = buffer(new byte[2 * Integer.BYTES + bits.length + size]);
-        bytes.putInt(bits.length).put(bits).putInt(size);
+        int settingsSize = settings.size() * (SETTING_PATH_SIZE + SETTING_LINE_SIZE);
+        ByteBuffer bytes = buffer(new byte[2 * Integer.BYTES + bits.length + settingsSize]);
+        bytes.putInt(bits.length).put(bits).putInt(settingsSize);
         for (Setting setting : settings) {
             bytes.put(padded(setting.path(), SETTING_PATH_SIZE)).put(padded(setting.line(), SETTING_LINE_SIZE));
         }
         return bytes.array();
     }
 
+    /** Returns text as a C string field of {@code size} bytes, filled up with NULs. */
     private static byte[] padded(String text, int size) {
         return Arrays.copyOf(text.getBytes(StandardCharsets.US_ASCII), size);
     }
@@ -315,7 +370,10 @@ public final class Protocol {
                 .array();
     }
 
-    /** Encodes {@link Request#HOOKS}. */
+    /**
+     * Encodes {@link Request#HOOKS}. The request is followed by the number of hooks, and then by two integers for each
+     * hook: its instruction and its kind.
+     */
     static byte[] hooks(Hooks hooks) {
         byte[] request = request(Request.HOOKS, hooks.call());
         int hookBytes = Integer.BYTES * (1 + 2 * hooks.points().size());
@@ -331,26 +389,30 @@ public final class Protocol {
                 .array();
     }
 
-    /** Encodes the requests that write a file. A path that ends in "/" is a directory. */
+    /**
+     * Encodes the requests that write a file, with one request for each piece that fits. An empty file takes one
+     * request too. A path that ends in "/" is a directory.
+     */
     static List<byte[]> write(String path, byte[] content) {
         List<byte[]> requests = new ArrayList<>();
-        int done = 0;
+        int sent = 0;
         do {
-            int size = Math.min(content.length - done, MAX_CALLS * CALL_BYTES);
+            int size = Math.min(content.length - sent, MAX_CALLS * CALL_BYTES);
             // The bytes are sent in the place where other requests have their calls, so their size is rounded up to
             // whole calls.
             int calls = (size + CALL_BYTES - 1) / CALL_BYTES;
             requests.add(request(Request.WRITE, calls, /* races= */ false, /* profile= */ false, size, path)
-                    .put(content, done, size)
+                    .put(content, sent, size)
                     .array());
-            done += size;
-        } while (done < content.length);
+            sent += size;
+        } while (sent < content.length);
         return requests;
     }
 
     /**
      * Encodes the request to run a program.
      *
+     * @param profile whether the plugin records the timing of each call
      * @param pause the number of the call before which the program pauses, or {@link #NO_CALL}
      * @throws GuestException if the program is too long for the executor
      */
@@ -360,7 +422,8 @@ public final class Protocol {
                     "found " + program.calls().size() + " calls, the executor takes fewer than " + MAX_CALLS);
         }
         int callsWithSetup = 1 + program.calls().size();
-        ByteBuffer bytes = request(Request.RUN, callsWithSetup, program.uses(Arg.RACE), profile, pause, /* path= */ "");
+        boolean hasRaces = program.uses(Arg.RACE);
+        ByteBuffer bytes = request(Request.RUN, callsWithSetup, hasRaces, profile, pause, /* path= */ "");
         put(bytes, program.setup());
         program.calls().forEach(call -> put(bytes, call));
         return bytes.array();
@@ -378,6 +441,7 @@ public final class Protocol {
                 .put(padded(path, PATH_SIZE));
     }
 
+    /** Appends a {@code struct call}: the type, and a value for every {@link Arg}, whether or not this type uses it. */
     private static void put(ByteBuffer bytes, Call call) {
         bytes.putInt(call.type().ordinal());
         for (Arg arg : ARGS) {

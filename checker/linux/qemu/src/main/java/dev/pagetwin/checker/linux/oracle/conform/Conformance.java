@@ -31,11 +31,14 @@ import java.util.function.BinaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks that the model can explain what a real kernel does, for {@code pagetwin linux conform}. It makes the same
- * system calls on Linux and on the model, and compares the states of their pages after each call.
+ * Checks that the model, pagetwin's executable specification of the kernel, can explain what a real kernel does. This
+ * is the work of {@code pagetwin linux conform}. The check makes the same system calls on Linux and on the model, and
+ * compares the states of their pages after each call.
  *
  * <p>A {@link KernelWorkload} has a <i>start</i>, which is a fixed list of calls, and a set of calls to try after it in
- * every order. The search is breadth first:
+ * every order. A workload may be made from a <i>litmus test</i>, a short test program. Such a test has several
+ * <i>cases</i>, and each case becomes a workload with the name of the test. The search is breadth first, and a
+ * <i>level</i> is the list of its nodes at one depth:
  *
  * <ol>
  *   <li>The model makes a call, and returns every state in which it may end. There are several, since the model leaves
@@ -46,14 +49,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>If no result agrees, that is a {@link Mismatch}.
  * </ol>
  *
- * <p>The search also records the <i>arrows</i>, the transitions in the model's state diagrams, that Linux has provably
- * taken. {@link ConformanceReport} prints the results.
+ * <p>The model's state diagrams show a transition of a page as an <i>arrow</i>. The search also records which arrows
+ * Linux has provably taken. A {@link Sighting} names one such arrow. {@link ConformanceReport} prints the results.
  */
 public final class Conformance {
     /** A page before and after a call that has changed it. */
     record PageChange(AbstractPage before, CallType call, AbstractPage after) {}
 
-    /** The states and changes that one side has shown. */
+    /** The page states and changes that one side, either Linux or the model, has shown. */
     record Seen(Set<AbstractPage> states, Set<PageChange> changes) {
         Seen() {
             this(new HashSet<>(), new HashSet<>());
@@ -77,7 +80,7 @@ public final class Conformance {
      * @param exhausted whether it ended because the last calls led to no new state
      */
     record Searched(String workload, int states, int calls, int depth, boolean exhausted) {
-        /** Adds another case of the same test. */
+        /** Adds the size for another case of the same litmus test. */
         Searched plus(Searched other) {
             return new Searched(
                     workload,
@@ -92,11 +95,14 @@ public final class Conformance {
      * A state in which both sides agree.
      *
      * @param calls the calls that lead to it
-     * @param memory the state of the system call specification, which tells what calls are defined
+     * @param memory the state of a second, simpler specification, which describes only what user space sees. It
+     *     has the VMAs, and tells which calls are defined
      * @param pages the compared pages, as Linux shows them
      * @param model the states of the model that show the same pages
-     * @param ignored the {@link Mismatch#MINOR} flags in which an earlier call has differed
-     * @param limits the known differences from Linux that the model has run into in these calls
+     * @param ignored the minor flags (the contiguous bit and the dirty bits) in which the two sides have differed
+     *     after an earlier call. They are no longer compared
+     * @param limits the known shortcomings of the model that these calls have run into. They may explain a
+     *     mismatch
      */
     private record Node(
             List<Call> calls,
@@ -107,6 +113,7 @@ public final class Conformance {
             Set<PlanLimit> limits) {
         /** Returns the parts of this node by which the search recognises a state that it has visited. */
         Identity identity() {
+            // The VMA at each page of each living process.
             List<Vma> vmas = new ArrayList<>();
             for (int mm = 0; mm < Memory.PROCESSES; mm++) {
                 boolean isAlive = memory.alive(mm);
@@ -114,19 +121,20 @@ public final class Conformance {
                     vmas.add(memory.vma(mm, va));
                 }
             }
-            // All of the model's states in this node show the same pages. The holes and the pins are taken from an
-            // arbitrary state.
+            // Take the holes and the pins from any one of the model's states. These states all show the same pages.
             Machine sample = model.iterator().next().machine();
+            // For each offset of the mapped file, whether the file has nothing there.
             List<Boolean> holes = sample.bounds().offsetIds().stream()
                     .map(offset -> !sample.file().entries().has(offset))
                     .toList();
             // Dirty bits would multiply the states. They are kept only for a lazyfree page (MADV_FREE), where they
             // decide whether reclaim discards the page.
-            List<AbstractPage> relevant = pages.stream()
+            List<AbstractPage> pagesWithoutDirtyBits = pages.stream()
                     .map(page -> page.folio() == AbstractPage.Backing.LAZYFREE ? page : page.without(DIRTY))
                     .toList();
+            // The number of pins on pages (as by pin_user_pages()), summed over all processes.
             int pins = sample.mms().sum(mm -> mm.pins().size());
-            return new Identity(relevant, vmas, holes, pins);
+            return new Identity(pagesWithoutDirtyBits, vmas, holes, pins);
         }
     }
 
@@ -137,14 +145,14 @@ public final class Conformance {
     private record Identity(List<AbstractPage> pages, List<Vma> vmas, List<Boolean> holes, int pins) {}
 
     /**
-     * The state in which the start of a workload has ended. A litmus test gives one workload for each of its cases, all
-     * with the same name. They can differ in their setup and their pages.
+     * The state in which the start of a workload has ended. The cases of a litmus test share their name, but can differ
+     * in their setup and in the {@code addresses} of the compared pages.
      */
     private record EndState(String workload, Call setup, List<String> addresses, Identity identity) {}
 
     /**
-     * The most end states of one litmus test from which the search tries further calls. Each costs up to a few hundred
-     * calls.
+     * The most end states of one litmus test from which the search tries further calls. Each such end state costs up to
+     * a few hundred calls.
      */
     static final int MAX_FOLLOWED = 4;
 
@@ -181,9 +189,13 @@ public final class Conformance {
     /** The states in which the starts of all workloads so far have ended. */
     private final Set<EndState> endStates = new HashSet<>();
 
+    /** Makes calls on the real kernel, and returns the states of its pages. */
     private final PageSource linux;
 
-    /** The operations that the kernel's release has, and its usual choices of policy. */
+    /**
+     * Restricts the model to the operations that the kernel's release has, and gives that release's usual choices of
+     * policy.
+     */
     private final Choosing releaseChoices;
 
     private final Progress progress;
@@ -194,7 +206,7 @@ public final class Conformance {
     /**
      * Creates a search that has seen nothing yet.
      *
-     * @param release the operations that the kernel's release has, and its usual choices of policy
+     * @param release see {@link #releaseChoices}
      */
     public Conformance(PageSource linux, Choosing release, Progress progress) {
         this.linux = linux;
@@ -204,8 +216,8 @@ public final class Conformance {
 
     /**
      * Makes every call of a workload in every state, down to the workload's depth. A sequence ends at its first
-     * mismatch, unless that is a minor one. The cases of a litmus test are workloads with the same name. The search
-     * goes beyond the start only for the first {@value #MAX_FOLLOWED} cases that end in distinct states.
+     * mismatch, unless only minor flags differ. Of the cases of one litmus test, only the first {@value #MAX_FOLLOWED}
+     * with distinct end states are searched beyond their start.
      *
      * @throws Unsupported if the kernel's state cannot be read
      */
@@ -215,7 +227,8 @@ public final class Conformance {
         List<Node> level = runStart(model);
         Set<Identity> visited = new HashSet<>();
         level.forEach(node -> visited.add(node.identity()));
-        int maxDepth = recordEndState(workload, level) ? workload.depth() : 0;
+        boolean searchesBeyondStart = recordEndState(workload, level);
+        int maxDepth = searchesBeyondStart ? workload.depth() : 0;
         int depth = 0;
         for (; depth < maxDepth && !level.isEmpty(); depth++) {
             level = expand(model, level, workload.calls(), visited);
@@ -235,8 +248,11 @@ public final class Conformance {
         Node boot = new Node(/* calls= */ List.of(), memory, model.pages(model.boot()), Set.of(model.boot()), /* ignored= */ Set.of(), /* limits= */ Set.of());
         List<Node> level = List.of(boot);
         for (Call call : workload.start().calls()) {
+            // With one node and one call, the level stays a single node, or becomes empty and stays empty. The visited
+            // set is new each time, since a call of the start may lead back to an earlier state.
             level = expand(model, level, List.of(call), /* visited= */ new HashSet<>());
             if (level.isEmpty()) {
+                // Only the first call that has left the level empty is kept.
                 cutShort.putIfAbsent(workload.name(), call);
             }
         }
@@ -280,13 +296,14 @@ public final class Conformance {
      * if the model lacks it, or if the two sides differ in more than minor flags.
      */
     private @Nullable Node compare(WorkloadModel model, Node node, Call call) {
-        // The system call specification predicts no state if the call is undefined here.
+        // predict() returns null if the behaviour of the call is undefined in this state.
         Memory memory = new Step(call).predict(node.memory());
         if (memory == null) {
             return null;
         }
         WorkloadModel.Ends ends = model.after(node.model(), call);
-        // The keys of ends.arrows() are the states in which the call may end in the model.
+        // ends.arrows() maps each state in which the call may end in the model to the arrows on the way there.
+        // ends.lacking() names the missing features of the model at which a way had to stop.
         boolean modelLacksCall = ends.arrows().isEmpty() && !ends.lacking().isEmpty();
         if (modelLacksCall) {
             lacking.addAll(ends.lacking());
@@ -295,6 +312,7 @@ public final class Conformance {
         KernelWorkload workload = model.workload();
         comparedCalls++;
         progress.at(workload.name() + ", " + Phrases.count(comparedCalls, "call"), /* steps= */ 0, /* max= */ 0);
+        // Linux is given the whole sequence: the calls that lead to the node, and then the new call.
         Program program = new Program(workload.start().setup(), node.calls()).then(List.of(call));
         List<AbstractPage> observed;
         try {
@@ -305,23 +323,24 @@ public final class Conformance {
         }
         inLinux.add(node.pages(), call, observed);
 
-        Map<List<AbstractPage>, Set<WorkloadModel.State>> results = resultsByPages(model, ends, node.ignored());
-        results.keySet().forEach(result -> inModel.add(node.pages(), call, result));
-        Set<WorkloadModel.State> agreeing = results.get(observed);
+        Map<List<AbstractPage>, Set<WorkloadModel.State>> modelResults = resultsByPages(model, ends, node.ignored());
+        modelResults.keySet().forEach(result -> inModel.add(node.pages(), call, result));
+        // The model's states that show exactly the pages of Linux; null if there are none.
+        Set<WorkloadModel.State> agreeing = modelResults.get(observed);
         Set<PlanLimit> limits = ends.limits();
         limits.addAll(node.limits());
         if (agreeing == null) {
-            // No result of the model shows the pages that Linux has.
+            // Report how the pages of Linux differ from the most similar result of the model.
             Mismatch mismatch = Mismatch.closest(
                     program,
                     workload.addresses(),
                     node.pages(),
                     observed,
-                    new LinkedHashSet<>(results.keySet()),
+                    new LinkedHashSet<>(modelResults.keySet()),
                     limits);
             addMismatch(mismatch);
-            // If only minor flags (the contiguous bit and the dirty bits) differ, go on, and ignore these flags from
-            // here on.
+            // Compare again without the minor flags that differ. If the sides then agree, go on, and keep ignoring
+            // these flags. Otherwise the sequence ends here.
             Set<Flag> ignored = new HashSet<>(node.ignored());
             Mismatch.MINOR.stream().filter(mismatch::concerns).forEach(ignored::add);
             List<AbstractPage> masked = withoutFlags(ignored, observed);
@@ -331,7 +350,8 @@ public final class Conformance {
                     ? null
                     : new Node(program.calls(), memory, masked, nearlyAgreeing, ignored, limits);
         }
-        // Record the arrows that the call must have taken. A call that has changed no page proves no arrow.
+        // An arrow is proved if the model takes it on the way to every agreeing state. A call that has changed nothing
+        // but dirty bits proves no arrow.
         boolean hasChangedPage = !withoutFlags(DIRTY, observed).equals(withoutFlags(DIRTY, node.pages()));
         if (hasChangedPage) {
             for (Sighting sighting : ends.surelyTaken(agreeing)) {
@@ -347,7 +367,10 @@ public final class Conformance {
                 .add(mismatch);
     }
 
-    /** The states in which a call may end, by the pages that they show. */
+    /**
+     * Groups the model's states in which a call may end. The key is the pages that a state shows, without the ignored
+     * flags.
+     */
     private static Map<List<AbstractPage>, Set<WorkloadModel.State>> resultsByPages(
             WorkloadModel model, WorkloadModel.Ends ends, Set<Flag> ignored) {
         Map<List<AbstractPage>, Set<WorkloadModel.State>> results = new LinkedHashMap<>();
@@ -371,7 +394,11 @@ public final class Conformance {
         return masked;
     }
 
-    /** The arrows of the state diagrams that Linux has taken so far, for a kernel with this {@code uname -r}. */
+    /**
+     * Returns the arrows that Linux has taken so far, each with its shortest program on one line.
+     *
+     * @param kernel the kernel's release, as {@code uname -r} prints it
+     */
     public SeenOnLinux arrows(String kernel) {
         Map<Sighting, String> programs = new HashMap<>();
         sightings.forEach((sighting, program) ->
