@@ -35,6 +35,9 @@ import run.endive.runtime.Memory;
  * <p>The C code sees one tag for each <em>block</em> of a page, and the model has one tag for each <em>granule</em>. If
  * a page has more blocks than granules, the granules repeat: block {@code b} has the tag of granule
  * {@code b % granules}.
+ *
+ * <p>The checker takes <em>snapshots</em> of the C state, so that it can go back to an earlier state. {@code env()}
+ * gives access to the model's pages and PTEs, and {@code env().geometry()} to its sizes.
  */
 final class AdiInC extends Adi {
     /** The bytes that one tag covers. Real hardware has 64-byte blocks. Ours are smaller, like the model's pages. */
@@ -58,7 +61,10 @@ final class AdiInC extends Adi {
     /** {@code ASI_MCD_REAL}: the address space identifier (ASI) with which a load or store reaches the tags. */
     private static final int TAG_ASI = 0x90;
 
-    /** The snapshot of the initial state: the heap as at boot, and no known lock orders. */
+    /**
+     * The snapshot of the initial state, in the encoding of {@link Heap#save} and {@link LocksInC#save}. The heap is as
+     * at boot, and no lock has been taken inside another yet.
+     */
     private static final long[] INITIAL_STATE = {0, 1};
 
     /** The size of a descriptor in the sandbox. */
@@ -84,6 +90,7 @@ final class AdiInC extends Adi {
     /** Whether the save hook is running. Only its allocations can be made to fail. */
     private boolean saving;
 
+    /** Whether leaked memory or tags fail a run. See {@link #ignoringLeaks}. */
     private boolean reportsLeaks = true;
     /** A buffer for the tags of one page of the model, two granules to a byte. */
     private byte[] packedTags = new byte[0];
@@ -145,11 +152,14 @@ final class AdiInC extends Adi {
             Geometry geometry = env().geometry();
             packedTags = new byte[geometry.tagBytes()];
             scratchTags = new byte[packedTags.length];
+            // The size of the sandbox's memory, in WebAssembly pages: everything below the heap, and the heap.
             int wasmPages = (Heap.BASE + heapBytes()) / Memory.PAGE_SIZE + 1;
             instance =
                     compiler.sandbox(defines(geometry.granules()), wasmPages, importHandlers(), ByteArrayMemory::new);
             sandbox = instance;
             instance.export("start").call();
+            // The heap needs the bounds of the C globals, since its snapshots include them. Saved tags can look like
+            // pointers into a buffer, so only a pointer to the start of an allocation is taken for a pointer.
             heap = new Heap(
                     instance.memory(),
                     instance.address("__global_base"),
@@ -185,10 +195,13 @@ final class AdiInC extends Adi {
             locks.freed(address, freedBytes);
             return 0;
         });
+        // The arguments are the lock's address, the way of locking, and a C string that names the source line. The
+        // rules for locking are not applied while the checker only reads saved tags.
         handlers.put(
                 "lock", args -> locks.lock((int) args[0], (int) args[1], (int) args[2], /* counts= */ !inspecting));
         handlers.put("unlock", args -> locks.unlock((int) args[0], (int) args[1]));
         handlers.put("done", args -> endHook());
+        // clang's -fsanitize=null calls this function when the C code dereferences NULL.
         handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
             throw new Trap("NULL pointer dereference");
         });
@@ -197,11 +210,11 @@ final class AdiInC extends Adi {
         handlers.put("pt_asm_membar", args -> 0);
         handlers.put("pt_asm_ldxa", args -> {
             requireTagAsi(args[1]);
-            return tag((int) args[0]);
+            return loadTag((int) args[0]);
         });
         handlers.put("pt_asm_stxa", args -> {
             requireTagAsi(args[2]);
-            setTag(/* address= */ (int) args[1], /* tag= */ (int) args[0]);
+            storeTag(/* address= */ (int) args[1], /* tag= */ (int) args[0]);
             return 0;
         });
         return handlers;
@@ -213,6 +226,7 @@ final class AdiInC extends Adi {
             // Tell the coverage report that the failure of this allocation is never tested.
             compiler.coverage().substituted(Substitution.RELIABLE_ALLOCATION);
         }
+        // allocTagBuffer() asks the model whether this allocation succeeds.
         boolean injectsFailure = saving && !env().allocTagBuffer();
         if (injectsFailure) {
             return 0;
@@ -241,11 +255,12 @@ final class AdiInC extends Adi {
     }
 
     /** Returns the tag at a physical address, including what the running hook has written so far. */
-    private long tag(int address) {
+    private long loadTag(int address) {
         byte[] blocks = pendingBlockTags.get(pfnOf(address));
         return blocks != null ? blocks[blockOf(address)] : tagInModel(pfnOf(address), blockOf(address));
     }
 
+    /** The tag that the model has for a block of a page. The scratch page starts with all tags 0. */
     private byte tagInModel(int pfn, int block) {
         if (pfn == SCRATCH_PFN) {
             return 0;
@@ -264,13 +279,14 @@ final class AdiInC extends Adi {
         return (address & pageMask) / BLOCK_BYTES;
     }
 
-    private void setTag(int address, int tag) {
-        byte[] blocks = pendingBlockTags.computeIfAbsent(pfnOf(address), this::blocksOf);
+    /** Records the tag, which has four bits, that the C code stores at a physical address. */
+    private void storeTag(int address, int tag) {
+        byte[] blocks = pendingBlockTags.computeIfAbsent(pfnOf(address), this::blockTagsInModel);
         blocks[blockOf(address)] = (byte) (tag & 0xf);
     }
 
     /** Returns the tag of each block of a page, as the model has them now. */
-    private byte[] blocksOf(int pfn) {
+    private byte[] blockTagsInModel(int pfn) {
         int granules = env().geometry().granules();
         byte[] blocks = new byte[(1 << pageShift(granules)) / BLOCK_BYTES];
         if (pfn != SCRATCH_PFN) {
@@ -283,13 +299,16 @@ final class AdiInC extends Adi {
         return blocks;
     }
 
-    /** Hands a page's new tags to the model. All blocks that stand for one granule must agree. */
+    /**
+     * Hands a page's new tags to the model. All blocks that stand for one granule must agree. The tags of the scratch
+     * page go to {@link #scratchTags} instead, and are not checked.
+     */
     private void writeBack(int pfn, byte[] blocks) {
         int granules = env().geometry().granules();
-        byte[] page = pfn == SCRATCH_PFN ? scratchTags : packedTags;
-        Arrays.fill(page, (byte) 0);
+        byte[] packed = pfn == SCRATCH_PFN ? scratchTags : packedTags;
+        Arrays.fill(packed, (byte) 0);
         for (int granule = 0; granule < granules; granule++) {
-            NibbleTags.set(page, /* base= */ 0, granule, blocks[granule]);
+            NibbleTags.set(packed, /* base= */ 0, granule, blocks[granule]);
         }
         if (pfn == SCRATCH_PFN) {
             return;
@@ -309,9 +328,10 @@ final class AdiInC extends Adi {
 
     // ---- arch hooks
 
-    /**
-     * @throws Trap if the C code crashes or hangs
-     * @throws Unsupported if the C code exhausts the sandbox's heap
+    /** Saves the tags of a page that is being unmapped. Returns whether that succeeded.
+    *
+    * @throws Trap if the C code crashes or hangs
+    * @throws Unsupported if the C code exhausts the sandbox's heap
      */
     @Override
     protected boolean save(int mm, @VpnNo int va, @PfnNo int pfn) {
@@ -333,6 +353,7 @@ final class AdiInC extends Adi {
     /** @throws Trap if the C code crashes or hangs */
     @Override
     public void initNewContext(int mm) {
+        // The export "forget" drops the descriptors of an mm, so that a new process starts without saved tags.
         call("forget", mm);
     }
 
@@ -345,17 +366,20 @@ final class AdiInC extends Adi {
     // ---- state inspection
 
     /**
-     * Reads the saved tags by running a restore and rolling it back.
+     * Writes the tags that are saved for a virtual page to {@code out}, one byte per granule. Returns false if none are
+     * saved. The tags are read by restoring them to the scratch page, and then undoing that call.
      *
      * @throws Trap if the C code crashes or hangs
      */
     @Override
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] out) {
+        // ADI saves tags by process and address. mm is -1 if no process has a swap entry for the slot.
         if (mm < 0 || !isCovered(mm, va)) {
             return false;
         }
         inspecting = true;
         Arrays.fill(scratchTags, (byte) 0);
+        // inspect() keeps this call out of the coverage, and rollBack() undoes its changes to the heap.
         heap().rollBack(() -> sandbox().inspect(() -> call("restore", mm, va, SCRATCH_PFN)));
         inspecting = false;
         for (int i = 0; i < out.length; i++) {
@@ -440,6 +464,7 @@ final class AdiInC extends Adi {
 
     @Override
     public void load(long[] saved) {
+        // locks.load() takes its part of the snapshot, and returns the heap's part.
         heap().load(locks.load(saved));
         state = saved;
     }

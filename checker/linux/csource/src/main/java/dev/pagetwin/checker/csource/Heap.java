@@ -21,9 +21,9 @@ import run.endive.runtime.Memory;
  *   <li>An allocation that was never reached is a leak.
  * </ol>
  *
- * <p>So two states that differ only in the addresses of their allocations have equal snapshots. The unusual
- * {@link #BASE} makes it unlikely that data is mistaken for a pointer. If that happened, the restored state would be
- * corrupt, and the search would detect it.
+ * <p>So two states that differ only in the addresses of their allocations have equal snapshots. The heap starts at an
+ * unusual address, {@link #BASE}, so that plain data is unlikely to be mistaken for a pointer. After such a mistake,
+ * the restored data would be wrong, and the search would notice the wrong data.
  *
  * <p>A snapshot is an array of longs, in three sections. First comes the number of changed global words. Then each
  * changed global word has one long, with its offset in the high half and its value in the low half. Last, each
@@ -36,8 +36,8 @@ final class Heap {
         ANYWHERE,
 
         /**
-         * Only a pointer to the first byte counts. Tags and user addresses often look like pointers into a large
-         * allocation.
+         * Only to the first byte of an allocation. This is for C code with large allocations, where plain data such as
+         * tags or user addresses often looks like a pointer into the middle of one.
          */
         TO_START
     }
@@ -47,9 +47,10 @@ final class Heap {
 
     private static final int CHUNK_BYTES = 16;
 
-    /** The values of {@link #sizeAt} for a chunk that does not start an allocation. */
+    /** The value of {@link #sizeAt} for a free chunk. */
     private static final int FREE = 0;
 
+    /** The value of {@link #sizeAt} for each chunk of an allocation except the first. */
     private static final int INTERIOR = -1;
 
     private static final long LOW_HALF = 0xffffffffL;
@@ -97,6 +98,7 @@ final class Heap {
         this.globalsAtBoot = memory.readBytes(globalsStart, globalBytes);
     }
 
+    /** Rounds a size in bytes up to a multiple of 4, the size of a pointer in the sandbox. */
     private static int roundUpToWords(int bytes) {
         return (bytes + Integer.BYTES - 1) & -Integer.BYTES;
     }
@@ -115,11 +117,13 @@ final class Heap {
                 memory.fill((byte) 0, addressOf(start), addressOf(start + chunksNeeded));
                 return addressOf(start);
             }
+            // Go on behind the chunk that is in use.
             start += freeChunks + 1;
         }
         return 0;
     }
 
+    /** The number of chunks that an allocation takes. Even an allocation of 0 bytes takes one. */
     private static int chunksFor(int bytes) {
         return Math.max(1, (bytes + CHUNK_BYTES - 1) / CHUNK_BYTES);
     }
@@ -129,6 +133,7 @@ final class Heap {
     }
 
     private void markAllocated(int start, int bytes) {
+        // A size of 0 would mean FREE, so record at least 1.
         sizeAt[start] = Math.max(1, bytes);
         Arrays.fill(sizeAt, start + 1, start + chunksFor(bytes), INTERIOR);
         liveAllocations++;
@@ -160,8 +165,9 @@ final class Heap {
     }
 
     /**
-     * Runs calls into C, and then undoes all that they wrote. This copies the raw bytes. A snapshot would not do,
-     * because packed tags can look like a pointer, which {@link #save} would relocate.
+     * Runs calls into C, and then undoes all that they wrote, by copying the raw bytes back. {@link #save} and
+     * {@link #load} are not used for this: saved tags can look like a pointer, and {@link #save} would then change
+     * them.
      */
     void rollBack(Runnable calls) {
         byte[] globals = memory.readBytes(globalsStart, globalsAtBoot.length);
@@ -171,6 +177,7 @@ final class Heap {
         calls.run();
         memory.write(globalsStart, globals, 0, globals.length);
         memory.write(BASE, contents, 0, contents.length);
+        // Free the chunks that the calls have newly used, and restore the entries of the other chunks.
         Arrays.fill(sizeAt, sizes.length, chunksTouched, FREE);
         System.arraycopy(sizes, 0, sizeAt, 0, sizes.length);
         chunksTouched = sizes.length;
@@ -185,7 +192,8 @@ final class Heap {
         queueLength = 0;
         nextNewAddress = BASE;
         long[] snapshot = new long[16];
-        int length = 1; // word 0 is filled in below, with the number of changed globals
+        int length = 1; // element 0 is filled in below, with the number of changed globals
+        // Record the changed globals. relocate() also queues the allocations that they point to.
         for (int offset = 0; offset < globalsAtBoot.length; offset += Integer.BYTES) {
             int value = memory.readInt(globalsStart + offset);
             if (value != bootWord(offset)) {
@@ -194,13 +202,14 @@ final class Heap {
             }
         }
         snapshot[0] = length - 1;
-        // The queue grows while this loop finds pointers.
+        // Record each queued allocation. The queue grows while this loop finds further pointers.
         for (int i = 0; i < queueLength; i++) {
             int start = queue[i];
             int bytes = sizeAt[start];
-            // Room for the size, the whole words, and a last partial word.
+            // Make room for the size, the whole longs, and a last partial long.
             snapshot = withRoomFor(snapshot, length + bytes / Long.BYTES + 2);
             snapshot[length++] = bytes;
+            // Each long holds two 32-bit words of the allocation. The word at the lower address is the low half.
             for (int offset = 0; offset < bytes; offset += Long.BYTES) {
                 int highOffset = offset + Integer.BYTES;
                 int high = highOffset < bytes ? snapshotWord(start, highOffset, bytes) : 0;
@@ -219,6 +228,7 @@ final class Heap {
     private void handleLeaks() {
         // The queue holds every allocation that was reached, so any further live allocation has leaked.
         while (queueLength != liveAllocations) {
+            // Find the first allocation that has got no address in the snapshot.
             int leakedChunk = 0;
             while (!startsAllocation(leakedChunk) || newAddressAt[leakedChunk] != 0) {
                 leakedChunk++;
@@ -260,6 +270,7 @@ final class Heap {
         if (excessBytes <= 0) {
             return relocate(value, pointerTargets);
         }
+        // Memory is little-endian, so the excess bytes are the high bytes of the word.
         int ownBytesMask = -1 >>> (Byte.SIZE * excessBytes);
         return value & ownBytesMask;
     }
@@ -273,6 +284,7 @@ final class Heap {
         if (chunk < 0 || sizeAt[chunk] == FREE) {
             return word;
         }
+        // Go back to the first chunk of the allocation.
         while (sizeAt[chunk] == INTERIOR) {
             chunk--;
         }
@@ -305,6 +317,7 @@ final class Heap {
         Arrays.fill(sizeAt, 0, chunksTouched, FREE);
         liveAllocations = 0;
         chunksTouched = 0;
+        // Lay the allocations out one after the other. That gives them the addresses that save() has assigned.
         int position = 1 + changedGlobals;
         while (position < saved.length) {
             int bytes = (int) saved[position++];

@@ -45,6 +45,9 @@ import run.endive.wasm.types.MemoryLimits;
  *
  * <p>If the stubs lack something, the build fails with one message that lists all {@link MissingNames}. Sizes of the
  * model, such as the page size, are compiler defines, so there is one module for each list of defines.
+ *
+ * <p>A build error is a <em>limit</em> ({@link SourceException#isLimit}) if the stubs are to blame, and not the user's
+ * code. An <em>excerpt</em> is a file cut down as in step 3.
  */
 final class SourceCompiler {
     private static final List<String> OPTIONS = List.of(
@@ -74,9 +77,10 @@ final class SourceCompiler {
             "--export=__data_end",
             "--export=__global_base");
 
-    /** The linker's two errors that name a symbol. The group is the symbol. */
+    /** The linker's error for an undefined symbol. The group is the symbol. */
     private static final Pattern UNDEFINED = Pattern.compile("undefined symbol: (\\w+)");
 
+    /** The linker's error for a function that has two different signatures. The group is the function. */
     private static final Pattern MISMATCH = Pattern.compile("function signature mismatch: (\\w+)");
 
     /** The import that coverage probes call. */
@@ -107,7 +111,10 @@ final class SourceCompiler {
     /** Whether one of the user's files or headers has a trylock. */
     private boolean triesLocks;
 
-    /** The line probes of the last compilation. Their numbers are the same for all modules. */
+    /**
+     * The probes that record single lines, for the explanation of a failure. The probes for blocks belong to
+     * {@link #coverage}. Each compilation replaces this object, but numbers the lines in the same way.
+     */
     private LineProbes lineProbes = new LineProbes();
 
     /**
@@ -198,18 +205,26 @@ final class SourceCompiler {
         });
     }
 
-    /** Instantiates the module. It records executed lines if {@link #trace} is active on this thread. */
+    /**
+     * Creates a sandbox that runs the module for these defines. The sandbox records the lines that it executes if
+     * {@link #trace} is active on this thread.
+     *
+     * @param pages the size of its memory, in WebAssembly pages
+     * @param importHandlers the Java implementations of the functions that the C code imports, by name
+     * @param memory creates the sandbox's memory
+     */
     WasmInstance sandbox(
             List<String> defines,
             int pages,
             Map<String, WasmInstance.ImportHandler> importHandlers,
             Function<MemoryLimits, Memory> memory) {
-        // The handler needs the sandbox, which can only be created after its handlers.
+        // The handler below needs the sandbox, but the sandbox is created from its handlers. So the handler reads the
+        // sandbox from this array, which is filled afterwards.
         WasmInstance[] created = new WasmInstance[1];
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>(importHandlers);
         handlers.put(COVERAGE_IMPORT, arguments -> {
-            // Return 1 if the block was counted, and its probe need not call again. A call that only inspects the
-            // state for the checker does not count.
+            // The result 1 tells the probe that its block is recorded, and that it need not call again. While the
+            // checker only inspects the C state, nothing is recorded, and the result is 0.
             if (created[0].isInspecting()) {
                 return 0;
             }
@@ -277,7 +292,9 @@ final class SourceCompiler {
         if (stubLimitError != null) {
             throw listMissingNames(stubLimitError, options);
         }
+        // Generate the C code behind the probes, now that their number is known.
         Files.writeString(includeDirectory.ownFile("lines.c"), lineProbes.counter(coverage.size()));
+        // Tell the shim's wrappers which functions the user's files define.
         options.addAll(Shim.defines(functions()));
         List<String> supportFiles = new ArrayList<>(shim.sources());
         supportFiles.add("lines.c");
@@ -293,8 +310,8 @@ final class SourceCompiler {
     private WasmModule link(List<Path> objects) throws SourceException, IOException {
         Path module = directory.resolve("code.wasm");
         List<String> options = new ArrayList<>(EXPORTS);
-        // No wrapper calls an entry point with an unknown signature. Export it anyway, or the linker would drop it and
-        // not report the undefined names that it uses.
+        // An entry point may have a signature that pagetwin does not know, and then no wrapper calls it. Export it
+        // anyway. Otherwise the linker would drop it, and would not report the undefined names that it uses.
         for (String name : EntryPoints.unknownSignatures(functions()).keySet()) {
             options.add("--export-if-defined=" + name);
         }
@@ -333,10 +350,13 @@ final class SourceCompiler {
         }
     }
 
-    /** Starts a list of problems. It has a line for each entry point whose parameters pagetwin cannot supply. */
+    /**
+     * Returns a new list of build problems, to which the caller adds. The list starts with a line for each entry point
+     * whose parameters pagetwin cannot supply.
+     */
     private MissingNames problemsWithSignatures() {
         MissingNames missing = new MissingNames();
-        EntryPoints.unknownSignatures(functions()).forEach((name, line) -> missing.addOther(locationOf(name) + line));
+        EntryPoints.unknownSignatures(functions()).forEach((name, problem) -> missing.addOther(locationOf(name) + problem));
         return missing;
     }
 
@@ -350,6 +370,7 @@ final class SourceCompiler {
                 missing.add(name, locationOf(name), "uses");
             } else if (mismatch.find()) {
                 String name = String.valueOf(mismatch.group(1));
+                // An entry point with an unknown signature is on the list already.
                 if (!EntryPoints.unknownSignatures(functions()).containsKey(name)) {
                     missing.addOther(
                             locationOf(name) + name + " has one signature here, and another in pagetwin's stubs "
@@ -363,15 +384,16 @@ final class SourceCompiler {
      * Builds the error for files that do not compile because the stubs lack something. Nothing can be linked, so the
      * names that the linker would miss are found by comparing declarations with definitions.
      *
-     * @param first the compiler's error, which is returned if no missing name is found
+     * @param compileError the compiler's error, which is returned if no missing name is found
      */
-    private SourceException listMissingNames(SourceException first, List<String> options) throws IOException {
+    private SourceException listMissingNames(SourceException compileError, List<String> options) throws IOException {
         List<CFile> allFiles = new ArrayList<>(parsedFiles.values());
         allFiles.addAll(headers);
         Set<String> defined = new HashSet<>();
         for (String name : shim.sources()) {
             defined.addAll(new CFile(CFile.textOf(includeDirectory.ownFile(name))).definedNames());
         }
+        // Every identifier that occurs in the stub header counts as defined.
         defined.addAll(new CFile(includeDirectory.stubHeaderText()).words());
         Set<String> declared = new HashSet<>();
         for (CFile file : allFiles) {
@@ -386,19 +408,20 @@ final class SourceCompiler {
             List<String> diagnostics = clang.diagnose(instrumented, arguments, directory);
             Set<String> types = missing.addTypes(diagnostics, text);
             if (!types.isEmpty()) {
-                // clang skips a declaration of an unknown type. That hides the names in its initialiser, and makes
-                // its variable look undeclared.
+                // clang skips a declaration whose type is unknown. It then misses the names in the initialiser, and
+                // reports the variable as undeclared. So define each unknown type as int, and ask clang again.
                 types.forEach(type -> arguments.add("-D" + type + "=int"));
                 diagnostics = clang.diagnose(instrumented, arguments, directory);
             }
             missing.addDiagnostics(diagnostics, file.toString(), defined);
+            // A name that the code uses, and that is declared but defined nowhere, would fail at link time.
             for (String word : new CFile(text).wordsOfCode()) {
                 if (declared.contains(word) && !defined.contains(word)) {
                     missing.add(word, locationOf(word), "uses");
                 }
             }
         }
-        return missing.isEmpty() ? first : missing.refusal();
+        return missing.isEmpty() ? compileError : missing.refusal();
     }
 
     /** The compiler's arguments for one of the user's files. */
@@ -419,6 +442,7 @@ final class SourceCompiler {
         boolean isFirstBuild = modules.isEmpty();
         boolean patchChangesDefinitions = !coverage.definitions().isEmpty();
         if (isFirstBuild && patchChangesDefinitions) {
+            // The coverage report needs the preprocessor's output to judge the macros that the patch changes.
             coverage.definitions().preprocessed(clang.preprocess(file, arguments, directory));
         }
         try {
@@ -454,6 +478,7 @@ final class SourceCompiler {
 
     /** The functions of a file that the export wrappers, the headers or the other files may call. */
     private Set<String> calledFromOutside(Path file) {
+        // shim.roles() names the kernel functions that Java calls.
         Set<String> namesUsedOutside = new HashSet<>(shim.roles());
         headers.forEach(header -> namesUsedOutside.addAll(header.wordsOfCode()));
         cFiles.stream()
@@ -506,6 +531,7 @@ final class SourceCompiler {
     /** Reports each function that the module imports but Java does not implement. */
     private void addUnknownImports(WasmModule code, MissingNames missing) throws SourceException {
         for (String name : code.calls()) {
+            // shim.known() names the imports that Java implements.
             if (shim.known().contains(name) || name.equals(COVERAGE_IMPORT)) {
                 continue;
             }
@@ -513,8 +539,8 @@ final class SourceCompiler {
             if (compileError != null && functions().containsKey(name)) {
                 throw compileError; // the user has defined the function, but it was left out of the excerpt
             }
-            // Some hooks have an older function as a fallback. The shim calls the fallback if the hook is missing. If
-            // the user's files do not even mention the fallback, they lack both.
+            // If the user's files lack a hook, the shim calls an older function in its place. FALLBACKS maps that older
+            // function to the hook. If the files do not even mention the older function, they lack both.
             String hook = EntryPoints.FALLBACKS.get(name);
             if (hook != null && locationOf(name).isEmpty()) {
                 throw new SourceException(cFiles.get(0) + ": a tag store must define " + hook + " or " + name);

@@ -138,6 +138,7 @@ final class SourceCoverage {
 
     /** Records that the harness has acted for the C code. Thread-safe. */
     void substituted(Substitution substitution) {
+        // This is called very often, and a lookup is cheaper than an add.
         if (!substitutions.contains(substitution)) {
             substitutions.add(substitution);
         }
@@ -159,9 +160,15 @@ final class SourceCoverage {
         }
     }
 
-    /** Registers a file. A function in a header counts only if it is changed, or if it uses a changed definition. */
+    /**
+     * Registers a file, and gives probe numbers to its functions. A function in a header gets probes only if the patch
+     * changes it, or if it uses a changed definition.
+     *
+     * @param changedNames the macros, constants and variables that the patch changes
+     */
     private void addFile(Path file, Set<String> changedNames) throws IOException {
         List<ProbedFunction> probedFunctions = new ArrayList<>();
+        // change.copy() is the path of the patched copy of a file. A function is identified by its first line.
         List<Integer> firstLinesOfChanged = changes.stream()
                 .filter(change -> change.copy().equals(file))
                 .flatMap(change -> change.functions().stream())
@@ -203,7 +210,8 @@ final class SourceCoverage {
 
     /** The name of the parameter that counts pages or PTEs. Null if there is none, or the function is static. */
     private static @Nullable String countParameterOf(SourceFunction function) {
-        // Drops the parameter lists of function pointers, whose counts are not this function's.
+        // A parameter may be a function pointer, as in "void (*fn) (int nr)". Drop its own parameter list, so that its
+        // "nr" is not mistaken for a count of this function.
         String signature = String.join(" ", function.signature().words()).replaceAll("\\) \\([^()]*\\)", ")");
         Matcher parameter = COUNT_PARAMETER.matcher(signature);
         boolean isStatic = function.local();
@@ -224,8 +232,8 @@ final class SourceCoverage {
     }
 
     /**
-     * Marks the block that led to each deleted block. A deletion leaves no changed code behind, so it counts as tested
-     * once the code just before it has run.
+     * Handles the blocks that the patch deletes from a function. A deleted block cannot run, so the block that used to
+     * lead to it is marked as changed instead. The deletion then counts as tested once that block has run.
      */
     private static void markDeletions(ProbedFunction probed, SourceFile before) {
         List<List<String>> currentBlocks =
@@ -238,7 +246,8 @@ final class SourceCoverage {
             // Block 0 is the function's entry, to which no block leads.
             for (int index = 1; index < old.size(); index++) {
                 BasicBlock block = old.get(index);
-                // A block's guard is the branch condition or label in front of it. Only unguarded blocks are handled.
+                // A block's guard is the branch condition or label in front of it. Look for an old block that has no
+                // guard, and that the patched function no longer has.
                 if (block.guard().isEmpty() && !currentBlocks.contains(block.words())) {
                     BasicBlock leading = BasicBlock.leadingTo(old, index);
                     int position = currentBlocks.indexOf(leading.words());
@@ -270,7 +279,10 @@ final class SourceCoverage {
                 if (probed.isSameAs(function)) {
                     int id = probed.id();
                     for (BasicBlock block : BasicBlock.of(function)) {
+                        // Positions refer to the original text, so shift them by the length of the earlier probes.
                         int insertedSoFar = out.length() - text.length();
+                        // block.before() is the code in front of the block. prefix() gives the text to insert after
+                        // that code.
                         out.insert(block.before().end() + insertedSoFar, block.prefix(probeCall(probed, id++)));
                     }
                 }
@@ -281,7 +293,10 @@ final class SourceCoverage {
         return "void pt_enter(unsigned);\n#line 1 \"" + name + "\"\n" + out;
     }
 
-    /** The C text of a block's probe. The entry of a function with a count also gets the probe for a batch. */
+    /**
+     * The C text of a block's probe. If the function has a count parameter, its entry block gets a second probe, which
+     * fires when the count is above 1.
+     */
     private static String probeCall(ProbedFunction probed, int id) {
         String call = "pt_enter(" + id + ")";
         return id == probed.id() && probed.countParameter() != null
@@ -318,7 +333,10 @@ final class SourceCoverage {
                 .add(present);
     }
 
-    /** Runs a trial without counting its coverage, because failures in it are not reported. Returns its result. */
+    /**
+     * Runs a trial and returns its result, but forgets the coverage that it adds. Failures in a trial are not reported,
+     * so the code that it runs must not count as tested.
+     */
     boolean uncounted(BooleanSupplier trial) {
         Set<Integer> before = Set.copyOf(probesHit);
         Set<Substitution> substitutedBefore = Set.copyOf(substitutions);
@@ -357,14 +375,15 @@ final class SourceCoverage {
      * names of each kind.
      */
     List<String> reservations() {
-        // List the exported functions first. A static (local) function is often uncalled only because its exported
-        // caller is.
+        // List the exported functions before the static (local) functions. A static function often goes uncalled only
+        // because the exported function that calls it was never called.
         Stream<ProbedFunction> uncalled = uncalledFunctions()
                 .sorted(Comparator.comparing(probed -> probed.function().local()));
         List<String> parts = new ArrayList<>(buildNotes);
         List<String> leftToHarness = Stream.concat(substitutions.stream().sorted().map(Substitution::label), inertCalls())
                 .toList();
         if (!leftToHarness.isEmpty()) {
+            // Phrases.first(n, list) names the first n items, and abbreviates the rest.
             parts.add("left to the harness: " + Phrases.first(1, leftToHarness));
         }
         parts.addAll(firstFew("never called: ", namesOf(uncalled)));
@@ -431,6 +450,7 @@ final class SourceCoverage {
                 changes.stream()
                         .filter(change -> !functionsByFile.containsKey(change.copy()))
                         .map(PatchedSources.Change::name)));
+        // A changed macro, constant or variable counts as tested if code that ran mentions it.
         Set<String> used = new HashSet<>(wordsThatRan());
         // Linux announces an arch function with "#define f f", so calling the function counts as a use of that macro.
         listedFunctions()
@@ -453,6 +473,7 @@ final class SourceCoverage {
     private Stream<String> linesNotRun(boolean onlyChanged) {
         List<String> places = new ArrayList<>();
         for (ProbedFunction probed : listedFunctions().filter(this::wasCalled).toList()) {
+            // Block 0 is the function's entry, which has run.
             for (int block = 1; block < probed.blocks().size(); block++) {
                 boolean ran = probesHit.contains(probed.id() + block);
                 if (!ran && (!onlyChanged || probed.changedBlocks().get(block))) {

@@ -40,6 +40,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>With a patch, the files are compiled twice. This design runs the patched code. Its <em>base</em> runs the
  * unpatched code, which shows whether a failure is the patch's fault.
+ *
+ * <p>A <em>shim</em> stands in for the rest of the kernel, and its <em>stubs</em> replace the kernel's headers. A
+ * <em>tag store</em> is the code that keeps the tags of swapped-out pages. {@link Bounds} are the sizes of the model
+ * machine, and a <em>granule</em> is the part of a page that has one tag.
  */
 public final class SourceDesign implements Design {
     /**
@@ -124,6 +128,7 @@ public final class SourceDesign implements Design {
             List<Path> files = request.files().stream()
                     .map(file -> resolveSource(file, linux))
                     .toList();
+            // Without a given tree, use the kernel tree that contains the first file. Null if there is none.
             Path tree = linux == null ? Shim.tree(files.get(0)) : linux;
             Function<Path, Map<String, String>> applyPatch = request.patch();
             if (applyPatch == null) {
@@ -135,6 +140,7 @@ public final class SourceDesign implements Design {
             // The base has only the files that exist before the patch.
             List<Path> existing = files.stream().filter(Files::exists).toList();
             SourceDesign base = existing.isEmpty() ? null : compileBase(existing, includes, root, directory);
+            // Use the patched copy of each file that the patch changes, and add the files that it creates.
             List<Path> patchedFiles =
                     new ArrayList<>(files.stream().map(patch::applied).toList());
             patchedFiles.addAll(patch.addedFiles(patchedFiles));
@@ -154,6 +160,7 @@ public final class SourceDesign implements Design {
         try {
             return compileUnpatched(files, includes, List.of(tree), directory.resolve("before"));
         } catch (SourceException e) {
+            // Dropping the headers cannot help if there are none, or if the stubs lack a name (isLimit).
             if (includes.isEmpty() || e.isLimit()) {
                 throw e;
             }
@@ -203,10 +210,13 @@ public final class SourceDesign implements Design {
                     });
             compilers.put(shim, compiler);
         }
-        return new SourceDesign(name(files), compilers, base, coverage);
+        return new SourceDesign(nameFor(files), compilers, base, coverage);
     }
 
-    /** Groups files by shim. Files without an entry point join the first group. */
+    /**
+     * Groups the files by the shim that they need. A file that defines no function for Java to call is a helper, and
+     * joins the first group.
+     */
     private static Map<Shim, List<Path>> groupByShim(List<Path> files) throws IOException, SourceException {
         Map<Shim, List<Path>> groups = new EnumMap<>(Shim.class);
         List<Path> helpers = new ArrayList<>();
@@ -231,8 +241,11 @@ public final class SourceDesign implements Design {
         return groups;
     }
 
-    /** A design name that is valid in a counterexample file. */
-    private static String name(List<Path> files) {
+    /**
+     * Joins the names of the C files, such as {@code mteswap.c-copypage.c}. Other characters than letters, digits and
+     * dots become dashes, so that a counterexample file can name the design.
+     */
+    private static String nameFor(List<Path> files) {
         return files.stream()
                 .filter(file -> file.toString().endsWith(".c"))
                 .map(file -> String.valueOf(file.getFileName())
@@ -257,8 +270,8 @@ public final class SourceDesign implements Design {
 
     @Override
     public @Nullable String skipReason(Bounds bounds) {
-        // The bounds are the sizes of the model machine. A result of null means that the design can run on it.
-        // Each page size above 4K needs a compilation of its own, so only powers of two are run.
+        // A result of null means that the design can run on this machine. Each page size above 4K needs a compilation
+        // of its own, so only powers of two are run. A byte holds the tags of two granules.
         boolean isAbove4k = bounds.granules() > 2 * TagCalls.MIN_TAG_BYTES;
         if (isAbove4k && Integer.bitCount(bounds.granules()) > 1) {
             return "no kernel has pages of this size";
@@ -269,12 +282,15 @@ public final class SourceDesign implements Design {
             return "swap is too large for a store in C";
         }
         if (adiCompiler != null) {
+            // The C code for ADI needs the same kind of machine as the Java design for ADI.
             return AdiDesign.POSTED.skipReason(bounds);
         }
+        // cont() is the number of PTEs in a contpte block. Without blocks, page table code alone has nothing to do.
         boolean hasContpteBlocks = bounds.cont() > 1;
         return tagsCompiler != null || hasContpteBlocks ? null : "the design needs a machine with contpte blocks";
     }
 
+    /** The CPU models to test on. Only page table code in C can need more than the default. */
     @Override
     public List<Cpu> cpus() {
         List<Cpu> result = cpus;
@@ -285,6 +301,7 @@ public final class SourceDesign implements Design {
         return result;
     }
 
+    /** Whether the C code has a trylock. Some steps are then also run with the lock held by another task. */
     @Override
     public boolean triesLocks() {
         return allCompilers.stream().anyMatch(SourceCompiler::triesLocks);
@@ -295,11 +312,13 @@ public final class SourceDesign implements Design {
         return 10; // a step in the sandbox is much slower than a step in Java
     }
 
+    /** Always true: the C code replaces no core mm code, so the reference decides which steps are rejected. */
     @Override
     public boolean hasOnlyHooks() {
         return true;
     }
 
+    /** Whether the design only handles tags, and has no page table code. */
     @Override
     public boolean isStore() {
         return tablesCompiler == null;
@@ -324,15 +343,21 @@ public final class SourceDesign implements Design {
         if (store == null || !StoreInC.isIn(store)) {
             return true; // the Java reference's tag store is used, which saves tags by slot
         }
+        // Run the random test, and keep it out of the coverage report.
         return coverage.uncounted(() -> PerSlotStoreInC.fits(store));
     }
 
+    /**
+     * Boots the Java reference with the C code plugged in. Each frame starts with nonzero ("stale") tags, which exposes
+     * code that relies on the tags of a new frame being 0.
+     */
     @Override
     public Kernel boot(Bounds bounds) {
         SourceCompiler compiler = tablesCompiler;
         if (compiler == null) {
             return Reference.bootWithStaleTags(bounds, hooks(bounds), Paths.REFERENCE);
         }
+        // Replace the reference's page tables with the C code, if the machine has contpte blocks.
         Paths paths = Paths.REFERENCE.with(
                 PageTables.class,
                 kernel -> kernel.geometry.cont() > 1
@@ -352,12 +377,14 @@ public final class SourceDesign implements Design {
             return Reference.hooks(bounds.profile());
         }
         if (!StoreInC.isIn(tagsCompiler)) {
+            // The C code has no tag store, only functions for the tags of resident pages.
             return new PagesInC(tagsCompiler);
         }
         if (!reportsLeaks) {
             return new StoreInC(tagsCompiler).ignoringLeaks();
         }
-        // The field is still null unless a search has asked savesTagsBySlot().
+        // PerSlotStoreInC treats the saved tags of each slot as the whole state. It is used only once a search has
+        // called savesTagsBySlot() and got true. Until that call, the field is null.
         return Boolean.TRUE.equals(savesTagsBySlot) ? new PerSlotStoreInC(tagsCompiler) : new StoreInC(tagsCompiler);
     }
 
@@ -373,6 +400,7 @@ public final class SourceDesign implements Design {
         return design;
     }
 
+    /** Whether the base fails the same steps. The failure is then remembered, and not blamed on the patch. */
     @Override
     public boolean failsWithoutPatch(Bounds bounds, Compare compare, Run failed) {
         return inheritedFailures != null
@@ -395,6 +423,7 @@ public final class SourceDesign implements Design {
         return coverage.notes();
     }
 
+    /** Short phrases for what a PASS has not tested. */
     @Override
     public List<String> reservations() {
         return coverage.reservations();
@@ -412,6 +441,7 @@ public final class SourceDesign implements Design {
         if (!reasons.isEmpty()) {
             reasons.add("the runs that the base fails too do not count");
         }
+        // Add the failures that may or may not be the patch's fault, because the base failed at an earlier step.
         reasons.addAll(inheritedFailures.undecided());
         return reasons;
     }

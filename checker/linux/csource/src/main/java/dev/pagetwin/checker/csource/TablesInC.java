@@ -29,14 +29,20 @@ import java.util.Set;
  * <p>In Linux, the caller of an accessor flushes the TLB for the PTEs that it asked to change. Here each accessor
  * includes that flush, as in the Java version. Work that pagetwin does in place of the C code is recorded as a
  * {@link Substitution}, so that the report can say that it was not tested.
+ *
+ * <p>A <em>contpte block</em> is an aligned run of PTEs that have the bit {@code PTE_CONT}, and may share one TLB
+ * entry. The superclass holds the PTEs and the model's TLB: {@code word(mm, va)} reads a raw PTE, and
+ * {@code flushed(...)} tells the model of a TLB flush. {@code PteCodec.canonical} normalises a PTE's dirty bits, so
+ * that equivalent PTEs are equal. An accessor whose name ends in {@code All} handles {@code count} consecutive PTEs.
  */
 final class TablesInC extends ContpteTables implements TableMemory.Entries {
-    /** PTEs per address space, and the number of address spaces. Both must match the C export wrappers. */
+    /** The PTEs per address space in the C code's array. Must match pagetwin's C wrappers around the accessors. */
     private static final int PTES_PER_MM = 1 << 16;
 
+    /** The most address spaces. Must match the C wrappers too. */
     private static final int MAX_MMS = 64;
 
-    /** The virtual page number at which each address space starts. */
+    /** The virtual page number that the C code sees for the model's page 0. The shift is for 4 KB pages. */
     private static final int FIRST_USER_PAGE = 0x40000000 >> 12;
 
     /** The size of the sandbox's memory, in WebAssembly's pages of 64 KB. */
@@ -86,10 +92,11 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     }
 
     /**
-     * The CPUs to test on. CPUs with a relaxed break-before-make rule are included only if the C code tests for that
-     * feature.
+     * The CPUs to test on. Some CPUs relax the break-before-make rule, which says that a PTE must be cleared and
+     * flushed before its block changes size. These CPUs are included only if the C code asks for that feature.
      */
     static List<Cpu> cpus(SourceCompiler compiler) {
+        // calls() names the imported functions that the compiled code uses.
         return compiler.module(defines(REAL_CONT_PTES)).calls().contains("has_bbml3") ? Cpu.ALL : Cpu.STRICTEST;
     }
 
@@ -129,6 +136,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         handlers.put("wrong", args -> {
             throw new Trap(stringAt(args[0]));
         });
+        // clang's -fsanitize=null calls this function when the C code dereferences NULL.
         handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
             throw new Trap("NULL pointer dereference");
         });
@@ -163,6 +171,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
             int index = indexForAtomic(/* address= */ args[0], /* size= */ args[3]);
             return compareAndExchange(mmOf(index), vaOf(index), /* expected= */ args[1], /* value= */ args[2]);
         });
+        // The C code has flushed the TLB for a range of pages.
         handlers.put("flushed", args -> {
             int mm = (int) args[0];
             int va = (int) args[1] - FIRST_USER_PAGE;
@@ -172,6 +181,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         });
         // BBML3 is the level of break-before-make at which a block may change its size without being unmapped first.
         handlers.put("has_bbml3", args -> cpu().bbmLevel() >= Cpu.BBM_WITHOUT_ABORTS ? 1 : 0);
+        // Whether the CPU marks a PTE dirty by itself, without a fault.
         handlers.put("manages_dirty", args -> cpu().managesDirty() ? 1 : 0);
         // Records a test for a CPU feature in the coverage. The arguments are the calling function, the feature and the
         // answer. The answer is returned unchanged.
@@ -187,7 +197,8 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     }
 
     /**
-     * Passes a TLB flush of the C code to the model, cut to the model's small address space.
+     * Passes a TLB flush of the C code to the model. The part of the range outside the model's small address space is
+     * left out.
      *
      * @param local whether only this CPU's TLB is flushed
      * @param devices whether the TLBs of devices are flushed too
@@ -254,7 +265,6 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     @Override
     public long get(int mm, @VpnNo int va) {
-        // canonical() normalises the dirty bits, so that equivalent PTEs are equal.
         return PteCodec.canonical(get.call(mm, va));
     }
 
@@ -270,6 +280,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
             flushAsCaller(mm, va, 1);
             return;
         }
+        // Linux's callers clear a present PTE before they replace it, so do that for the C code.
         if (PteCodec.isMapped(words()[at(mm, va)])) {
             coverage.substituted(Substitution.CLEAR_BEFORE_SET);
             getAndClear(mm, va);
@@ -292,14 +303,15 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     @Override
     public long getAndClearAll(int mm, @VpnNo int va, int count) {
+        // There are two C functions for this job. Use one for each kind of CPU, so that both are tested.
         long pte = cpu().managesDirty() ? getAndClearFullPtes.call(mm, va, count) : readThenClear(mm, va, count);
         flushAsCaller(mm, va, count);
         return PteCodec.canonical(pte);
     }
 
     /**
-     * Reads the young and dirty flags, and then calls {@code clear_full_ptes}, which returns nothing. The model always
-     * needs the flags, so reading them first is the only way to test {@code clear_full_ptes}. This is safe only on a
+     * Does the job of {@link #getAndClearAll} with {@code clear_full_ptes}. That C function returns nothing, but the
+     * model needs the young and dirty flags of the PTEs. So this method reads the flags first. That is safe only on a
      * CPU that never sets the flags by itself.
      */
     private long readThenClear(int mm, @VpnNo int va, int count) {
@@ -323,6 +335,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     @Override
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
+        // The result of the C function is ignored, and the report says so. Its last argument is "dirty".
         coverage.substituted(Substitution.ACCESS_FLAGS_RESULT);
         setAccessFlags.call(mm, va, pte, PteCodec.isDirty(pte) ? 1 : 0);
         flushAsCaller(mm, va, 1);
@@ -349,8 +362,9 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     @Override
     public void modifyProtCommit(int mm, @VpnNo int va, long oldPte, long newPte, int count) {
-        // Linux derives the new PTE with pte_modify, which keeps PTE_CONT.
-        modifyProtCommitPtes.call(mm, va, oldPte, PteCodec.isCont(oldPte) ? PteCodec.withCont(newPte) : newPte, count);
+        // Linux derives the new PTE from the old PTE with pte_modify, which keeps PTE_CONT. So copy that bit.
+        long pteToCommit = PteCodec.isCont(oldPte) ? PteCodec.withCont(newPte) : newPte;
+        modifyProtCommitPtes.call(mm, va, oldPte, pteToCommit, count);
         flushAsCaller(mm, va, count);
     }
 }

@@ -53,7 +53,10 @@ final class TagCalls {
     /** A bit that is set in every swap PTE passed to C. It keeps the PTE from being 0, which means "no swap PTE". */
     private static final long SWAP_PTE_MARK = 1L << 63;
 
-    /** The snapshot of the initial state: the heap as at boot, and no known lock orders. */
+    /**
+     * The snapshot of the initial state, in the encoding of {@link Heap#save} and {@link LocksInC#save}. The heap is as
+     * at boot, and no lock has been taken inside another yet.
+     */
     private static final long[] INITIAL_STATE = {0, 1};
 
     /** The page flags by their bit number in the stubs, which is their ordinal. */
@@ -89,7 +92,7 @@ final class TagCalls {
     /** Whether the user's files define {@code mte_sync_tags}. */
     private final boolean hasSyncTags;
 
-    /** Up to Linux 6.3, {@code mte_sync_tags} also restores tags when the PTE is set. */
+    /** Whether {@code mte_sync_tags} also restores tags from swap when the PTE is set, as it does up to Linux 6.3. */
     private final boolean syncRestores;
 
     /** A buffer for the tags of one page of the model. */
@@ -109,17 +112,22 @@ final class TagCalls {
     /** Pages with PG_mte_lock taken but PG_mte_tagged not yet set. */
     private final BitSet tagLockedPages = new BitSet();
 
-    /** The snapshot of the C state after the last call that may have changed it. */
+    /**
+     * A snapshot of the C code's heap and of the order in which it takes locks. The checker uses snapshots to go back
+     * to an earlier state. This field is renewed at the end of each call that may have changed the state.
+     */
     private long[] state = INITIAL_STATE;
 
     /** Whether an allocation has been made to fail, and the running hook has not warned of it yet. */
     private boolean expectsWarning;
 
     private Hook runningHook = Hook.NONE;
-    /** The folio of the running swap hook: its first PFN, its first swap slot and its number of pages. */
+    /** The first PFN of the folio that was passed to the latest swap hook. */
     private int folioHead;
 
+    /** The first swap slot of that folio. */
     private @SlotNo int folioSlot = Ids.slot(0);
+    /** The number of pages of that folio. */
     private int folioPages = 1;
 
     /** The imports that the Java host implements. */
@@ -148,7 +156,10 @@ final class TagCalls {
                 "__ubsan_handle_type_mismatch_v1_abort");
     }
 
-    /** Compiler defines for the given bytes of tags per page. */
+    /**
+     * Compiler defines for the given bytes of tags per page. The {@code PT_} macros tell the stubs the address and
+     * layout of the {@code struct page} array, and the bit number of each page flag.
+     */
     static List<String> defines(int tagBytes) {
         List<String> defines = new ArrayList<>(List.of(
                 "-DMTE_PAGE_TAG_STORAGE=" + tagBytes,
@@ -187,10 +198,13 @@ final class TagCalls {
         this.fillTags = new byte[modelTags.length];
         this.peekedTags = new byte[modelTags.length];
         this.fullPageTags = new byte[tagBytes(env.geometry())];
+        // The size of the sandbox's memory, in WebAssembly pages: everything below the heap, and the heap.
         int wasmPages = (Heap.BASE + heapBytes(env.geometry())) / Memory.PAGE_SIZE + 1;
+        // TableMemory passes the C code's accesses to the struct page array on to MemMap.
         this.sandbox = compiler.sandbox(
                 defines(env.geometry()), wasmPages, importHandlers(), limits -> new TableMemory(limits, memMap()));
         this.locks = new LocksInC(sandbox.memory()::readCString);
+        // The heap needs the bounds of the C globals, since its snapshots include them.
         this.heap = new Heap(
                 sandbox.memory(),
                 sandbox.address("__global_base"),
@@ -213,6 +227,7 @@ final class TagCalls {
         handlers.put("lock", args -> lock((int) args[0], (int) args[1], (int) args[2]));
         handlers.put("unlock", args -> locks.unlock((int) args[0], (int) args[1]));
         handlers.put("done", args -> endHook());
+        // clang's -fsanitize=null calls this function when the C code dereferences NULL.
         handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
             throw new Trap("NULL pointer dereference");
         });
@@ -310,6 +325,7 @@ final class TagCalls {
         if (!isInHookFolio(pfn)) {
             throw new Trap("reads the swap entry of a page outside the folio that it was given");
         }
+        // A folio that bypassed the swap cache gets an answer too, and the report says that pagetwin supplied it.
         if (runningHook == Hook.RESTORE && !modelHas(pfn, PageFlag.SWAPCACHE)) {
             recordSubstitution(Substitution.SWAP_ENTRY_WITHOUT_CACHE);
         }
@@ -327,6 +343,7 @@ final class TagCalls {
 
     /** Allocates from the C heap. Returns the address, or 0 (NULL) for an injected failure. */
     private long alloc(int bytes, boolean mayFail) {
+        // Tell the report that the failure of an allocation outside a save is not tested.
         if (mayFail && runningHook != Hook.SAVE) {
             recordSubstitution(Substitution.RELIABLE_ALLOCATION);
         }
@@ -349,6 +366,7 @@ final class TagCalls {
 
     private long free(int address) {
         int bytes = heap.free(address);
+        // Forget the locks in the freed block, unless the checker is only reading tags and will undo this call.
         if (!sandbox.isInspecting()) {
             locks.freed(address, bytes);
         }
@@ -365,12 +383,18 @@ final class TagCalls {
         return 0;
     }
 
-    /** Takes a lock of the C code. See {@link LocksInC#lock} for the arguments and the result. */
+    /**
+     * Takes a lock of the C code. Returns 0 if a trylock finds the lock held, and otherwise 1.
+     *
+     * @param how the way of locking, as the stubs encode it for {@link LocksInC#lock}
+     * @param place the address of a C string that names the lock and the source line
+     */
     private long lock(int address, int how, int place) {
         // Address 0 is rcu_read_lock(), which excludes no other task, and so does not count as a lock.
         if (address != 0) {
             env.ownLockTaken();
         }
+        // The rules for locking are not applied while the checker is only reading tags.
         return locks.lock(address, how, place, /* counts= */ !sandbox.isInspecting());
     }
 
@@ -416,9 +440,9 @@ final class TagCalls {
     }
 
     /**
-     * Returns a flag as Linux would have it during the running hook. The model's flag can differ, for two reasons. The
-     * model skips states that last for less than a step, such as the folio lock during a swap-in. And the model's bulk
-     * operations bypass the swap cache.
+     * Returns a page flag as Linux would have it during the running hook. The model's flag can differ, for two reasons.
+     * First, Linux sets some flags only briefly, within what is a single operation of the model: the folio lock during
+     * a swap-in is an example. Second, the model's operations that swap many pages at once bypass the swap cache.
      */
     private boolean kernelHas(int pfn, PageFlag flag) {
         if (!isInHookFolio(pfn)) {
@@ -426,6 +450,7 @@ final class TagCalls {
         }
         return switch (flag) {
             case LOCKED, SWAPBACKED -> true;
+            // The page FILL_PFN poses as a tagged page, so that the C code saves its tags.
             case MTE_TAGGED, MTE_LOCK -> pfn == FILL_PFN || modelHas(pfn, flag);
             default -> runningHook == Hook.SAVE ? hasAtSave(pfn, flag) : hasAtRestore(pfn, flag);
         };
@@ -447,8 +472,10 @@ final class TagCalls {
      */
     private boolean hasAtRestore(int pfn, PageFlag flag) {
         if (pfn == PEEK_PFN) {
+            // The scratch page poses as a page that was just read into the swap cache.
             return flag == PageFlag.SWAPCACHE;
         }
+        // The folio has bypassed the swap cache, or the model does not have this flag set either.
         if (!modelHas(pfn, PageFlag.SWAPCACHE) || !modelHas(pfn, flag)) {
             return false;
         }
@@ -459,6 +486,7 @@ final class TagCalls {
         return true;
     }
 
+    /** Whether the page has the flag in the model. A scratch page is not in the model, and has no flags. */
     private boolean modelHas(int pfn, PageFlag flag) {
         return !isScratchPage(pfn) && env.has(Ids.pfn(pfn), flag);
     }
@@ -510,6 +538,7 @@ final class TagCalls {
      * model must have the same tag, or the C code has corrupted them.
      */
     private long writeTags(int pfn, int from) {
+        // Shrink the tags to the model's size and expand them again. Only consistent tags survive that unchanged.
         byte[] restored = sandbox.memory().readBytes(from, fullPageTags.length);
         TagScaling.shrink(restored, modelTags, env.geometry().granules());
         TagScaling.expand(modelTags, env.geometry().granules(), fullPageTags);
@@ -527,7 +556,7 @@ final class TagCalls {
 
     // ---- exports
 
-    /** Calls an export that needs no current folio or swap slot. */
+    /** Calls a C function that is not a swap hook, and so needs no current folio or swap slot. */
     long call(String export, long... arguments) {
         return call(Hook.NONE, export, arguments);
     }
@@ -565,6 +594,8 @@ final class TagCalls {
             coverage.substituted(Substitution.TAGS_IN_TWO_STEPS);
             env.setTagged(PteCodec.pfn(pte));
         } else if (PteCodec.exposesTags(pte) || (restoresFromSwap && PteCodec.isValid(pte))) {
+            // The PTE lets user space read tags, or an old kernel has to restore them from swap. The second argument is
+            // the old swap PTE, or 0 if there is nothing to restore.
             call("sync_tags", pte, restoresFromSwap ? swapPteForC(oldPte) : 0);
         }
         return true;
@@ -578,6 +609,9 @@ final class TagCalls {
     /**
      * Calls the save hook for the page at {@code index} in a folio of {@code count} pages. Returns whether it
      * succeeded.
+     *
+     * @param folio the folio's first PFN
+     * @param first the folio's first swap slot
      */
     boolean prepare(int folio, @SlotNo int first, int count, int index) {
         folioHead = folio;
@@ -586,7 +620,12 @@ final class TagCalls {
         return call(Hook.SAVE, "prepare_to_swap", folio + index) == 0;
     }
 
-    /** Calls the restore hook for the page at {@code index} in a folio of {@code count} pages. */
+    /**
+     * Calls the restore hook for the page at {@code index} in a folio of {@code count} pages.
+     *
+     * @param first the folio's first swap slot
+     * @param folio the folio's first PFN
+     */
     void restore(@SlotNo int first, int folio, int count, int index) {
         folioHead = folio;
         folioSlot = first;
@@ -600,12 +639,13 @@ final class TagCalls {
                 folio + index);
     }
 
-    /** Reads the slot's saved tags, or null, without changing the C state. */
+    /** Returns the slot's saved tags, or null if the C code has none for it. The C state does not change. */
     byte @Nullable [] peekSavedTags(@SlotNo int slotNumber) {
         peekFoundTags = false;
-        // An inspection counts for no coverage, and its changes to the heap are undone.
+        // Restore the slot to the scratch page. inspect() keeps this call out of the coverage, and rollBack() undoes
+        // its changes to the heap.
         heap.rollBack(() -> sandbox.inspect(() -> restore(slotNumber, PEEK_PFN, /* count= */ 1, /* index= */ 0)));
-        folioHead = 0; // no longer a scratch page, so later calls count again
+        folioHead = 0; // forget the scratch page, so that later calls take snapshots again
         return peekFoundTags ? peekedTags.clone() : null;
     }
 
@@ -616,6 +656,7 @@ final class TagCalls {
 
     /** Restores a snapshot from {@link #state}. */
     void load(long[] saved) {
+        // locks.load() takes its part of the snapshot, and returns the heap's part.
         heap.load(locks.load(saved));
         state = saved;
     }
@@ -630,7 +671,7 @@ final class TagCalls {
                 prepare(FILL_PFN, Ids.slot(slotNumber), /* count= */ 1, /* index= */ 0);
             }
         }
-        folioHead = 0; // no longer a scratch page, so later calls count again
+        folioHead = 0; // forget the scratch page, so that later calls take snapshots again
         state = locks.save(heap.save());
     }
 }

@@ -38,6 +38,10 @@ import java.util.stream.Stream;
  * placeholder call. A call with {@code race=N} races with the next N calls, which run in a second thread.
  *
  * <p>A mistake is reported as {@link BadInput}, with its line and column.
+ *
+ * <p>A {@link LitmusWord} is a piece of the test's text that knows its position: {@code word.expect(condition, text)}
+ * throws "expected ..." there unless the condition holds. {@code call.has(arg)} is true if an argument differs from its
+ * default. A {@link Memory} is the predicted state of the processes and their pages between two calls.
  */
 final class CaseBuilder {
     /** The use of a variable, such as {@code $n}. */
@@ -81,6 +85,7 @@ final class CaseBuilder {
     /** Builds the case. Throws {@link BadInput} at the first mistake, with the values of the variables. */
     Litmus.Case build() {
         try {
+            // The two indexes are the calls with fail-nth=* and delay=*. This class names no facts for the case.
             return new Litmus.Case(
                     values, program(), indexOfSweptCall(Arg.FAIL_NTH), indexOfSweptCall(Arg.DELAY), NamedFacts.NONE);
         } catch (BadInput mistake) {
@@ -98,12 +103,14 @@ final class CaseBuilder {
         return usedVariables;
     }
 
+    /** Parses the setup and the calls, and checks them. */
     private Program program() {
         Call setup = setupLine.isEmpty() ? Call.of(CallType.SETUP) : parseCall(setupLine);
         List<Call> calls = callLines.stream().map(this::parseCall).toList();
         if (setupLine.stream().noneMatch(word -> word.text().startsWith("pages="))) {
             setup = setup.with(Arg.PAGES, defaultPages(setup, calls));
         }
+        // Describes the settings that contradict each other, or is null if there are none.
         String conflict = Limits.conflict(setup);
         if (conflict != null) {
             throw setupLine.get(0).mistake(conflict);
@@ -117,6 +124,7 @@ final class CaseBuilder {
     private int defaultPages(Call setup, List<Call> calls) {
         int pages = calls.stream().mapToInt(Call::pagesNeeded).max().orElse(1);
         if (!anyLines.isEmpty()) {
+            // A call that is chosen for "any" may move pages, and needs free addresses to move them to.
             pages = AnyCalls.withRoomToMove(pages, setup);
         }
         if (indexOfSweptCall(Arg.DELAY) != Program.NO_CALL) {
@@ -139,9 +147,10 @@ final class CaseBuilder {
                 call = call.with(Arg.MM, firstLiveProcess(memory, i));
             }
             checkArguments(call, i, memory);
+            // Predict the error of a call that must fail, unless the test names the error or results are unchecked.
             boolean needsExpectedError = !memory.unchecked() && !call.has(Arg.ERROR);
             Call withError = needsExpectedError ? Errors.expecting(memory, call) : call;
-            // The predicted state after the call, or null if the call is undefined.
+            // The predicted state after the call, or null if the call is undefined. race=0 makes the call run alone.
             Memory after = new Step(withError.with(Arg.RACE, 0)).predict(memory);
             if (after == null) {
                 Program upToHere = new Program(memory.setup(), checked).then(List.of(call));
@@ -188,6 +197,7 @@ final class CaseBuilder {
      * to the setup.
      */
     private BadInput undefinedCallError(LitmusWord line, Program written) {
+        // Look for remedies in the same program without its races.
         Program program = Variant.inSequence(written);
         int last = program.calls().size() - 1;
         List<String> remedies = new ArrayList<>();
@@ -216,6 +226,7 @@ final class CaseBuilder {
     private static List<String> definingArguments(Call call, Function<Call, Program> programWith) {
         List<String> arguments = new ArrayList<>();
         for (Arg arg : call.type().args()) {
+            // Arguments that every call takes are not offered as remedies.
             if (Arg.COMMON.contains(arg)) {
                 continue;
             }
@@ -237,6 +248,7 @@ final class CaseBuilder {
 
     /** Checks that a real kernel can run each race. A step is one call, together with any calls that race with it. */
     private void checkRaces(Program program) {
+        // The index of the step's first call. The other calls of the step run in the second thread.
         int first = 0;
         for (Step step : program.steps()) {
             int end = first + step.calls().size();
@@ -253,6 +265,7 @@ final class CaseBuilder {
                                 || (inSecondThread && program.setup().has(Arg.CPUS)),
                         "resume-flush= on a call of the second thread, after setup cpus=2");
             }
+            // runnable() returns null if a real kernel cannot run the program up to the end of this step.
             boolean cannotRace = step.race() && Variant.runnable(program.first(end)) == null;
             if (cannotRace) {
                 throw lineOf(first)
@@ -297,13 +310,16 @@ final class CaseBuilder {
             word.parse(() -> Call.parse(text.toString()));
         }
         Call call = Call.parse(text.toString());
-        // By default observe reports only three pages. A test's assertions need every page, and perhaps its folio
-        // order.
-        boolean wouldSample = call.type() == CallType.OBSERVE && !call.has(Arg.VIEW);
-        return wouldSample ? call.with(Arg.VIEW, "each") : call;
+        // The call "observe" reports the state of pages, by default of only three. The assertions of a test may be
+        // about any page, so ask for all of them with view=each.
+        boolean observesOnlySomePages = call.type() == CallType.OBSERVE && !call.has(Arg.VIEW);
+        return observesOnlySomePages ? call.with(Arg.VIEW, "each") : call;
     }
 
-    /** An argument with a number in place of a size such as {@code 2*cont}. */
+    /**
+     * Replaces a symbolic size in an argument with its number. For example, {@code len=2*cont} becomes {@code len=32}
+     * if a contpte block has 16 pages. Two arguments take a folio order, and all others a number of pages.
+     */
     private String withComputedSize(String argument) {
         String prefix = argument.substring(0, argument.indexOf('=') + 1); // such as "len=", or empty without a "="
         String value = argument.substring(prefix.length());

@@ -17,12 +17,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A <em>case</em> is the test's program for one value of each variable. The <em>outcome</em> ({@link Answer}) of a
  * run consists of <em>facts</em>, such as a call's result. A {@link Column} has the runs of one kernel or design. A
- * claim <em>covers</em> the cases that it is about. An {@code assume} claim states what the test needs in order to be
- * meaningful, so a case that misses it is not held to the other claims.
+ * claim <em>covers</em> the cases that it is about. An {@code assume} claim states a precondition of the test. A case
+ * that does not meet the precondition cannot break the other claims.
  *
  * <p>A test's {@code any} line stands for arbitrary calls. A <em>family</em> is a set of cases that differ only in the
  * calls chosen for such lines. An {@code exists} claim needs just one <em>witness</em> in each family: a case with a
  * run that matches it. A case is <em>open</em>, and must still be judged, unless its family has a witness.
+ *
+ * <p>A <em>design</em> is an implementation that runs on pagetwin's model of Linux. A <em>limit</em> is a known
+ * difference between the model and Linux, which makes some facts unknown.
  *
  * @param namesCases whether a message says for which values the claim does not hold
  */
@@ -119,6 +122,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
 
     /** Whether the claim is an {@code exists}, and some cases of this case's family could not run. */
     private boolean mayHaveSkippedWitness(Litmus.Case testCase) {
+        // partial() holds the variable values of each family in which some cases were skipped.
         return claim.kind() == Claim.Kind.EXISTS && test.partial().contains(testCase.values());
     }
 
@@ -129,6 +133,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
     private String releaseRemark(List<Litmus.Case> broken, Column tested) {
         List<String> releasesThatHold = new ArrayList<>(tested.releases());
         for (Litmus.Case testCase : broken) {
+            // Keep a release only if the claim is known to hold for this case on that release.
             releasesThatHold.removeIf(release -> {
                 List<Answer> outcomes = tested.runsOf(testCase).outcomesOn(release);
                 return outcomes.isEmpty() || !claim.isKnownIn(outcomes) || !claim.holds(testCase, outcomes);
@@ -154,11 +159,12 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
     }
 
     /**
-     * The result for cases that count against the tested kernel. If a single run is enough to break the claim, the
-     * result includes the first such run.
+     * The result for a claim that these cases break. If one run of the first case is enough to break the claim, the
+     * result includes the first such run. An unmet {@code assume} never gets a run.
      */
     private UnmetClaim brokenIn(List<Litmus.Case> cases, Column tested, String remark) {
         Litmus.Case first = cases.get(0);
+        // A tally stands for all runs of the case that have one outcome.
         for (Map.Entry<Answer, CaseRuns.Tally> runs :
                 tested.runsOf(first).tallies().entrySet()) {
             List<Answer> outcome = List.of(runs.getKey());
@@ -170,8 +176,11 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
     }
 
     /**
-     * Describes a run that breaks the claim. The run is reported as failing at the last call that the claim names. That
-     * call's number is translated twice: from the file to the case, and from the case to the run's program.
+     * Describes a run that breaks the claim. The run is reported as failing at the last call that the claim names.
+     *
+     * <p>A call has three numbers. The claim uses its number in the test's file. {@code placeOf} gives its number in
+     * the case, where the {@code any} lines have been replaced by calls. {@code numbersInRun} gives its number in the
+     * program that was really run, in which calls may have been added or moved.
      */
     private BreakingRun breakingRun(Litmus.Case testCase, CaseRuns.Tally run) {
         List<Integer> numbersInRun = run.variant().numbers();
@@ -225,6 +234,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
                 .toList();
     }
 
+    /** Whether the case meets the test's assumptions, and the claim holds in its known outcomes. */
     private boolean isWitness(Litmus.Case testCase, Column column) {
         List<Answer> known = knownOutcomes(testCase, column);
         return !known.isEmpty()
@@ -232,7 +242,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
                 && meetsAssumptions(testCase, column.runsOf(testCase).outcomes());
     }
 
-    /** The covered cases that no witness has settled. */
+    /** The open cases: all cases that the claim covers, except for the families that have a witness. */
     private List<Litmus.Case> openCases(Column column) {
         List<Litmus.Case> open = new ArrayList<>();
         for (List<Litmus.Case> family : Litmus.families(coveredCases())) {
@@ -253,6 +263,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         }
         for (Litmus.Case testCase : coveredCases()) {
             if (isWitness(testCase, column)) {
+                // Among the outcomes that satisfy the claim, take the outcome with the shortest description.
                 String run = knownOutcomes(testCase, column).stream()
                         .filter(outcome -> claim.holds(testCase, List.of(outcome)))
                         .map(outcome -> column.describeRun(testCase, outcome))
@@ -305,6 +316,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
 
     /** Whether the outcomes of a case satisfy each {@code assume} line that applies to its values. */
     private boolean meetsAssumptions(Litmus.Case testCase, List<Answer> outcomes) {
+        // other.limits() is not about limits of the model: it holds the variable values that a claim is restricted to.
         return test.claims().stream()
                 .filter(other -> other.kind() == Claim.Kind.ASSUME && testCase.isWithin(other.limits()))
                 .allMatch(assumption -> assumption.covers(testCase)

@@ -42,13 +42,15 @@ public final class JointTable {
     private final List<HeadedColumn> columns = new ArrayList<>();
 
     /**
-     * For each case, by its key: the outcomes that are gaps, each with the facts in which it differs from the model.
+     * The gaps. The outer key is {@link Litmus.Case#key}. The inner map leads from an outcome that is a gap to the
+     * facts in which that outcome differs from the model.
      */
     private final Map<Object, Map<Answer, Set<Fact>>> gapsByCase = new HashMap<>();
 
     /** Adds a column. Designs come before kernels. */
     public void add(String heading, OutcomeTable<?> table) {
         columns.add(new HeadedColumn(heading, table));
+        // false sorts before true, so the designs (isModel) come first.
         columns.sort(Comparator.comparing(column -> !column.tested().isModel()));
     }
 
@@ -70,9 +72,12 @@ public final class JointTable {
             }
             Column kernel = column.tested();
             for (Litmus.Case testCase : column.table.test().cases()) {
+                // A kernel's column has exactly one release.
                 List<Answer> allowedOutcomes =
                         allowed.apply(testCase, kernel.releases().get(0));
                 for (Answer outcome : kernel.runsOf(testCase).outcomes()) {
+                    // The facts in which the outcome differs from the most similar allowed outcome. Empty if it is no
+                    // gap.
                     Set<Fact> differences = outcome.differencesFromClosest(allowedOutcomes);
                     if (!differences.isEmpty()) {
                         gapsByCase.computeIfAbsent(testCase.key(), key -> new LinkedHashMap<>())
@@ -114,13 +119,14 @@ public final class JointTable {
         return parts.toString();
     }
 
-    /** The test's question, and the table. */
+    /** The text to print: the question that the test asks, the table, and notes on gaps and hidden facts. */
     public List<String> lines() {
         Litmus test = test();
         Set<Fact> hidden = hiddenFacts(test);
         List<String> lines = new ArrayList<>(test.questionLines());
         lines.addAll(renderer(test, hidden).lines());
         if (hasGaps()) {
+            // Name each fact by the label of its call and by its own name, as in "label:fact".
             String names = gapFacts().stream()
                     .map(fact -> test.labels().get(fact.call()) + ":" + fact.name())
                     .collect(Collectors.joining(" "));
@@ -162,7 +168,10 @@ public final class JointTable {
         return facts;
     }
 
-    /** The remark that a row of the table gets. */
+    /**
+     * The remark for a row of the table: {@code GAP} for a gap, {@code PARTLY_KNOWN} if the row differs from another
+     * column only by unknown facts, and otherwise {@code EITHER}, the value for an ordinary row.
+     */
     private OutcomeTable.Side remarkFor(Litmus.Case testCase, Answer shown, Set<Fact> hidden) {
         boolean isGap = gapsByCase.getOrDefault(testCase.key(), Map.of()).keySet().stream()
                 .anyMatch(gap -> gap.without(hidden).equals(shown));
@@ -180,11 +189,13 @@ public final class JointTable {
      * in the kernel's column, although the two do not really differ.
      */
     private boolean isPartlyKnownMatch(Litmus.Case testCase, Answer shown, Set<Fact> hidden) {
+        // writtenFacts() are the facts that the test names. The remark is given only if one of them is unknown.
         if (testCase.writtenFacts().stream().noneMatch(fact -> fact.isUnknownIn(List.of(shown)))) {
             return false;
         }
         for (CaseRuns runs : runsOf(testCase)) {
             List<Answer> outcomes = runs.without(hidden).outcomes();
+            // agreesWith() lets an unknown fact match any value.
             if (!outcomes.contains(shown) && outcomes.stream().anyMatch(shown::agreesWith)) {
                 return true;
             }
@@ -211,6 +222,7 @@ public final class JointTable {
                 }
             }
         }
+        // Show the facts that the test names, and the facts that make a gap.
         test.cases().forEach(testCase -> testCase.writtenFacts().forEach(hidden::remove));
         hidden.removeAll(gapFacts());
         return hidden;
@@ -249,6 +261,7 @@ public final class JointTable {
                 }
             }
         }
+        // The outcomes agree. The columns still differ if they have not all failed, or passed, in the same way.
         return runsOf(testCase).stream().map(CaseRuns::failure).distinct().count() > 1;
     }
 
@@ -287,7 +300,7 @@ public final class JointTable {
         return columns.stream().map(column -> column.tested().runsOf(testCase)).toList();
     }
 
-    /** The test with each case that any of the columns has run. */
+    /** The test, with the union of the cases that the columns have run. */
     public Litmus test() {
         Map<Object, Litmus.Case> cases = new LinkedHashMap<>();
         for (HeadedColumn column : columns) {

@@ -57,6 +57,10 @@ import java.util.stream.Stream;
  * <p>A test's {@code any} line stands for arbitrary calls. A <em>family</em> is a set of cases that differ only in
  * the calls chosen for such lines. A <em>limit</em> is a known difference between the model and Linux, which makes some
  * facts unknown. A <em>gap</em> is an outcome that a real kernel has shown although the model does not allow it.
+ *
+ * <p>An {@code assume} line of a test is a condition on outcomes: only the runs that meet it count. A <em>tally</em>
+ * counts the runs that have one outcome, and keeps one of these runs as a <em>witness</em>. A tally names a Linux
+ * release if only that release has the outcome. An {@link Answer} holds one outcome.
  */
 public final class DesignColumn implements Column {
     /** The page size in bytes that gives {@code cont} and {@code pmd} their values on the model. */
@@ -128,9 +132,11 @@ public final class DesignColumn implements Column {
         for (Litmus.Case testCase : family) {
             CaseResult result = resultOf(testCase);
             CaseRuns kept = runsOf(testCase);
+            // On the model a case runs exactly as written, so all its runs have this one variant of the program.
             Variant variant = Variant.exactly(testCase.program());
             result.outcomes().forEach((rawOutcome, tally) -> {
-                // The calls chosen for "any" have shifted the call numbers. Go back to the numbers in the test's file.
+                // Facts are named by the numbers of their calls, and the calls that replace an "any" line shift these
+                // numbers. asWritten() goes back to the numbers in the test's file.
                 Answer outcome = testCase.choice().asWritten(rawOutcome);
                 if (appliesAssumptions && test.rulesOut(testCase, outcome)) {
                     filteredRuns += tally.count();
@@ -144,6 +150,7 @@ public final class DesignColumn implements Column {
                     .distinct()
                     .collect(Collectors.joining(", or "));
             kept.addFailures(reasons, result.failedRuns());
+            // incomplete() gives the reason why some runs were not made, or null if all were made.
             if (result.incomplete() != null || result.failedRuns() > 0) {
                 kept.markIncomplete();
             }
@@ -171,11 +178,11 @@ public final class DesignColumn implements Column {
         if (!results.containsKey(testCase.key()) || !isComplete(testCase)) {
             return allowed;
         }
-        boolean followsRelease = releases().contains(release);
+        boolean isKnownRelease = releases().contains(release);
         resultOf(testCase).outcomes().forEach((outcome, tally) -> {
             boolean occursOnRelease =
                     tally.release().isEmpty() || tally.release().equals(release);
-            if (!followsRelease || occursOnRelease) {
+            if (!isKnownRelease || occursOnRelease) {
                 allowed.add(testCase.choice().asWritten(outcome));
             }
         });
@@ -187,6 +194,7 @@ public final class DesignColumn implements Column {
         return CaseResult.RELEASES;
     }
 
+    /** Describes each limit that has made this fact unknown in one of these cases. */
     @Override
     public List<String> limitsHiding(String fact, List<Litmus.Case> cases) {
         List<String> differences = new ArrayList<>();
@@ -267,7 +275,7 @@ public final class DesignColumn implements Column {
         return true;
     }
 
-    /** The table of all cases, except for a case that has lost all its runs to {@code assume} lines. */
+    /** The table of outcomes. A case is left out if {@code assume} lines have removed all its runs. */
     public OutcomeTable<DesignColumn> table() {
         return table(testCase -> true);
     }
@@ -287,8 +295,8 @@ public final class DesignColumn implements Column {
     }
 
     /**
-     * The first failure for each reason. The cases of {@code any} are sorted by length, so the first failure is also
-     * the shortest.
+     * The first failure for each distinct reason. The cases that an {@code any} line generates are sorted by their
+     * number of calls, so the first failure is also the shortest.
      */
     public List<DesignFailure> failures() {
         Map<String, DesignFailure> byReason = new LinkedHashMap<>();
@@ -311,6 +319,7 @@ public final class DesignColumn implements Column {
         }
         List<UnmetClaim> claims = ClaimCheck.unmetIn(table(), /* namesCases= */ true);
         if (cases.stream().anyMatch(hasGap)) {
+            // Check the claims a second time, on only the cases without a gap.
             List<Claim> brokenOutsideGaps = ClaimCheck.unmetIn(table(hasGap.negate()), /* namesCases= */ false).stream()
                     .filter(DesignColumn::isRefuted)
                     .map(UnmetClaim::claim)
@@ -321,6 +330,7 @@ public final class DesignColumn implements Column {
                 return isBrokenOnlyInGaps ? unmet.inGap() : unmet;
             });
         }
+        // Turn each unmet claim into a result with a verdict.
         return claims.stream().map(OpenClaim::new).map(LitmusVerdicts::judge).toList();
     }
 
@@ -333,6 +343,7 @@ public final class DesignColumn implements Column {
     public TestResult verdict(List<TestResult> brokenClaims) {
         Litmus test = runnable.test();
         if (test.cases().isEmpty()) {
+            // Every case was skipped. judge() turns a finding, such as Inapplicable, into a result with a verdict.
             return ModelVerdicts.judge(new Inapplicable(test.name(), String.join("; ", runnable.skipped())));
         }
         long failed =
@@ -354,7 +365,7 @@ public final class DesignColumn implements Column {
                         outcomesOf(testCase).stream().anyMatch(outcome -> !test.rulesOut(testCase, outcome)));
     }
 
-    /** What the model could not run or tell, for the verdict. */
+    /** Collects for the verdict what the model has left open: runs that were not made, and facts that it lacks. */
     private LitmusEvidence.ModelLimits modelLimits() {
         // Why the first incomplete case did not make all its runs. Stays null if every case is complete.
         String runsLeftOut = null;
@@ -381,7 +392,7 @@ public final class DesignColumn implements Column {
                 .toList();
     }
 
-    /** The number of runs in which {@code fail-nth} has made an allocation fail. */
+    /** The number of runs in which an allocation was made to fail. A test asks for that with {@code fail-nth}. */
     private long injectedRuns() {
         return results.values().stream().mapToLong(CaseResult::injectedRuns).sum();
     }
@@ -394,6 +405,7 @@ public final class DesignColumn implements Column {
         } else if (!unknownFacts().isEmpty()) {
             caveats.add("some facts are unknown");
         }
+        // injected() is the index of the call that has fail-nth=*.
         boolean asksForInjection =
                 runnable.test().cases().stream().anyMatch(testCase -> testCase.injected() != Program.NO_CALL);
         if (asksForInjection && injectedRuns() == 0) {
@@ -419,6 +431,7 @@ public final class DesignColumn implements Column {
             return List.of();
         }
         Set<String> statements = new LinkedHashSet<>(limitWarnings());
+        // For each "exists" claim that holds, describe the shortest run that satisfies it.
         statements.addAll(ClaimCheck.witnessesIn(table));
         if (injectedRuns() > 0) {
             statements.add("fail-nth injected " + Phrases.count(injectedRuns(), "failure"));
@@ -437,6 +450,7 @@ public final class DesignColumn implements Column {
         List<String> lines = new ArrayList<>();
         statements.forEach(statement -> lines.addAll(Wrap.words("  - ", statement)));
         if (!stop.requested()) {
+            // Show the state of the pages at the end of the first case. This runs that case once more.
             lines.addAll(EndState.lines(table.test(), runner));
         }
         return lines;

@@ -43,12 +43,27 @@ import java.util.function.Predicate;
 /**
  * Builds the {@link Plan} of a call that reads, writes or populates pages.
  *
- * <p>A plan lists the operations of the specification that Linux takes for a call. It is built from the combinators of
- * {@link Plans}, in which {@code m} is the model's current state. {@code take} runs an operation, and {@code attempt}
- * does so only if its guard allows it. {@code given} builds a plan from the state at that point. {@code first} runs the
- * first plan that can run, and {@code either} explores all of them. {@code show} adds a value to the call's outcome,
- * and {@code returns} ends the call. {@code byRelease} has one plan for Linux 6.12 and one for 7.3. {@code lacks} gives
- * up on what is not modelled. {@code DONE} does nothing, and {@code WAIT} waits for another task.
+ * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
+ * state. This file builds plans with these combinators of {@link Plans}:
+ *
+ * <ul>
+ *   <li>{@code take(op)} runs an operation. It waits if a lock is held, and cannot run if the operation is rejected
+ *       for another reason.
+ *   <li>{@code attempt(op)} runs an operation if it is allowed, and otherwise does nothing.
+ *   <li>{@code DONE} does nothing.
+ *   <li>{@code WAIT} waits for another task.
+ *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
+ *   <li>{@code forEach(m -> items, item -> plan)} runs one plan for each item in turn.
+ *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
+ *   <li>{@code when(test, a, b)} runs {@code a} if the test holds, and otherwise {@code b}, if there is a
+ *       {@code b}.
+ *   <li>{@code first(a, b)} runs {@code a} if it can run, and otherwise {@code b}.
+ *   <li>{@code either(a, b)} explores both {@code a} and {@code b}, since Linux may do either.
+ *   <li>{@code byRelease(a, b)} runs {@code a} for Linux 6.12, and {@code b} for Linux 7.3.
+ *   <li>{@code show(kind, value)} adds a value to the outcome of the call.
+ *   <li>{@code returns(result)} ends the call with that result.
+ *   <li>{@code lacks(feature)} ends the call as unsupported by the model.
+ * </ul>
  *
  * <p>Most plans here have one shape: {@code readFaults(va).thenAccess(access, onSignal)}. That takes page faults
  * until the PTE permits the access, and then runs {@code access}. If the access is refused, it runs the plan that
@@ -105,8 +120,10 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         Plan noData = show(Remark.Kind.DATA, Remark.NOTHING);
         Plan noTag = show(Remark.Kind.TAG, Remark.NOTHING);
         FaultPlans faults = readFaults(va);
-        // If the load of the data has succeeded, its signal (none) is reported already.
+        // The tag is read only after the load of the data has succeeded and has reported "no signal". So a refused load
+        // of the tag shows only the missing tag, and no second signal.
         Plan readTag = faults.thenAccess(loadTag(va, granule), signalName -> noTag);
+        // If the load of the data is refused, report the signal, and neither data nor tag.
         return faults.thenAccess(
                 sequence(loadData(va), readTag), signalName -> sequence(signal(signalName), noData, noTag));
     }
@@ -116,9 +133,10 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         return readFaults(span.va()).thenAccess(loadData(span.va()), signalWithoutValue(Remark.Kind.DATA));
     }
 
-    /** A load through a read-only pin, which needs an exclusive page. */
+    /** A load by the kernel through a read-only pin ({@code pin_user_pages}). Only an exclusive page can be pinned. */
     Plan pinnedLoad() {
         FaultPlans faults = readFaults(span.va());
+        // Fault the page in, make it exclusive to this process, and then load from it.
         return faults.thenAccess(sequence(faults.unshare(), load()), signalWithoutValue(Remark.Kind.DATA));
     }
 
@@ -135,8 +153,8 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         // Applying ldg only previews the granule's tag. It does not change the machine.
         Predicate<Machine> mismatch =
                 m -> ldg.apply(m).result() instanceof Result.Value tag && tag.value() != call.get(Arg.TAG);
-        return readFaults(span.va())
-                .thenAccess(sequence(when(mismatch, signal("SEGV_MTESERR"), NO_SIGNAL), attempt(ldg)), this::signal);
+        Plan reportTagCheck = when(mismatch, signal("SEGV_MTESERR"), NO_SIGNAL);
+        return readFaults(span.va()).thenAccess(sequence(reportTagCheck, attempt(ldg)), this::signal);
     }
 
     /** {@code PTRACE_PEEKMTETAGS}. */
@@ -148,7 +166,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
 
     /** Loads from a page that needs no more faults, shows the data, and marks the PTE as accessed. */
     private Plan loadData(Va va) {
-        return sequence(NO_SIGNAL, takeAndShow(Remark.Kind.DATA, new Load(span.mm(), va)), touch(va));
+        return sequence(NO_SIGNAL, takeAndShow(Remark.Kind.DATA, new Load(span.mm(), va)), setAccessFlag(va));
     }
 
     /**
@@ -156,8 +174,9 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
      */
     private Plan loadTag(Va va, int granule) {
         return sequence(
+                // Show the tag that Ldg reads. If the model rejects Ldg, show 0.
                 first(takeAndShow(Remark.Kind.TAG, new Ldg(span.mm(), va, granule)), show(Remark.Kind.TAG, 0)),
-                touch(va));
+                setAccessFlag(va));
     }
 
     /** Takes an operation that reads a value, and reports that value. */
@@ -170,7 +189,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
     }
 
     /** Sets the PTE's access flag, if it is not set yet. */
-    private Plan touch(Va va) {
+    private Plan setAccessFlag(Va va) {
         return when(
                 m -> m.mm(span.mm()).ptes().get(va) instanceof Pte.Present pte && pte.age() != AccessFlag.YOUNG,
                 attempt(new Age.Touch(span.mm(), va)));
@@ -184,6 +203,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
 
     /** A write by the kernel, through {@code get_user_pages}. */
     Plan kernelStore() {
+        // If the write cannot run yet, wait for another task.
         Plan write = first(take(new GupWrite(span.mm(), span.va(), data(span.va()))), WAIT);
         return writeFaults(span.va()).thenAccess(sequence(NO_SIGNAL, write), this::signal);
     }
@@ -196,9 +216,11 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
     /** Stores the tags of one page, from {@code granule} up to the call's last granule. */
     private Plan storeTags(Va va, int granule) {
         if (granule == call.get(Arg.GRANULE) + call.get(Arg.GRANULES)) {
+            // All granules are done, and no store was refused.
             return NO_SIGNAL;
         }
         Op stg = new Stg(span.mm(), va, granule, valueWritten(va, granule));
+        // given() delays the recursive call until this granule's tag has been stored.
         Plan storeRemainingTags = given(m -> storeTags(va, granule + 1));
         return writeFaults(va).thenAccess(sequence(attempt(stg), storeRemainingTags), this::signal);
     }
@@ -208,7 +230,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         return call.written(va.index() - call.va(), granule);
     }
 
-    /** The model's data value for what the call writes to a page. */
+    /** What the call writes to a page, as one of the few data values that a page of the model can have. */
     int data(Va va) {
         return CallPlans.dataValue(valueWritten(va, call.get(Arg.GRANULE)));
     }
@@ -217,15 +239,17 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
     Plan poke() {
         Op poke = new Ptrace.Poke(span.mm(), span.va(), call.get(Arg.GRANULE), call.get(Arg.TAG));
         Plan access = sequence(NO_SIGNAL, take(poke), take(new Ptrace.Finish(span.mm())));
-        // Linux forces the write to a read-only VMA, which the model cannot do.
-        Predicate<Machine> isMapped = m -> m.mm(span.mm()).vmas().has(span.va());
+        // If the address has a VMA, the refusal means that the VMA is not writable. Linux would force the write, but
+        // the model cannot, so the call is unsupported. Without a VMA, the call fails as it does in Linux.
+        Predicate<Machine> hasVma = m -> m.mm(span.mm()).vmas().has(span.va());
         Function<String, Plan> onRefusal =
-                signalName -> when(isMapped, lacks("ptrace.poke without write permission"), signal(signalName));
+                signalName -> when(hasVma, lacks("ptrace.poke without write permission"), signal(signalName));
         return writeFaults(span.va()).thenAccess(access, onRefusal);
     }
 
     /** {@code MADV_POPULATE_READ} and {@code MADV_POPULATE_WRITE}. */
     Plan populate(boolean write) {
+        // Fault in each page up to the first hole, which ends the call with ENOMEM. A signal becomes an error.
         return span.untilHole(part -> part.eachPage(va -> {
             FaultPlans faults = new FaultPlans(span.mm(), va, write, sizes, /* outOfMemory= */ returns("ENOMEM"));
             Function<String, Plan> onRefusal = signalName -> returns(signalName.equals("SIGBUS") ? "EFAULT" : "EINVAL");
@@ -234,8 +258,8 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
     }
 
     /**
-     * {@code FOLL_TOUCH} dirties the folio behind a clean PTE. The model gets that effect by writing the same data
-     * again.
+     * Dirties the folio behind a clean PTE, as Linux does when it populates for writing ({@code FOLL_TOUCH}). The model
+     * has no operation for that, so the plan writes the page's own data again, and waits if it cannot do so yet.
      */
     private Plan touchForWrite(Va va) {
         return given(m -> {
@@ -267,6 +291,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
      * both possibilities.
      */
     Plan populatingLocked(Plan mprotect) {
+        // Capture the states before and after the mprotect, to find the pages that it has made writable.
         return given(before -> sequence(mprotect, given(after -> populateNewlyWritable(before, after))));
     }
 
@@ -280,6 +305,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         return pages.isEmpty() ? DONE : either(DONE, populate);
     }
 
+    /** Whether the address is in a private, mlocked VMA whose write permission equals {@code writable}. */
     private boolean isLockedPrivate(Machine m, Va va, boolean writable) {
         Vma vma = m.mm(span.mm()).vmas().get(va);
         return vma != null && vma.locked() && !vma.shared() && vma.prot().writable() == writable;
@@ -293,10 +319,11 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         Plan onZeroPage = sizes.pmd() ? either(onSmallZeroPage, returns("EIO")) : onSmallZeroPage;
         Plan offline = given(m -> {
             Pfn page = m.mm(span.mm()).page(span.va());
+            // After the read fault, an address without a page of its own maps the zero page.
             return page == null ? onZeroPage : MigrationPlans.softOffline(page);
         });
-        // The fault marks a cached page as accessed. If the page was referenced before, it then waits in a per-CPU
-        // batch for its activation. It cannot be migrated from there, so the call may return EBUSY.
+        // If the page is cached but not mapped, the fault marks it as accessed. That may put the page on a per-CPU list
+        // of pages to activate. A page on that list cannot be migrated, so the call may return EBUSY.
         return given(m -> {
             Plan afterFaults = isCachedAndUnmapped(m) ? either(offline, returns("EBUSY")) : offline;
             return readFaults(span.va()).thenAccess(afterFaults, signalName -> returns("EFAULT"));

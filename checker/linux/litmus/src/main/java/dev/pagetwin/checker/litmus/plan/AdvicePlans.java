@@ -48,18 +48,40 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * pages of a {@link Span}. Most are forms of madvise(2). {@link CallPlans} has dealt with holes and with VMAs that
  * refuse the advice.
  *
- * <p>A plan lists the operations of the specification that Linux takes for a call. It is built from the combinators of
- * {@link Plans}, in which {@code m} is the model's current state:
+ * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
+ * state. This file builds plans with these combinators of {@link Plans}:
  *
  * <ul>
- *   <li>{@code take} runs an operation, and {@code attempt} does so only if its guard allows it.
- *   <li>{@code given} builds a plan from the state at that point.
- *   <li>{@code first} runs the first plan that can run, and {@code either} explores all of them.
- *   <li>{@code prefer} and {@code usuallyIf} follow Linux's usual policy, though another choice would be legal.
- *   <li>{@code byRelease} has one plan for Linux 6.12 and one for 7.3.
- *   <li>{@code orFailing} adds what happens if an allocation is made to fail.
- *   <li>{@code meets} notes a known difference from Linux, and {@code lacks} gives up on what is not modelled.
+ *   <li>{@code take(op)} runs an operation. It waits if a lock is held, and cannot run if the operation is rejected
+ *       for another reason.
+ *   <li>{@code attempt(op)} runs an operation if it is allowed, and otherwise does nothing.
+ *   <li>{@code DONE} does nothing.
+ *   <li>{@code NEVER} cannot run.
+ *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
+ *   <li>{@code forEach(m -> items, item -> plan)} runs one plan for each item in turn.
+ *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
+ *   <li>{@code when(test, a, b)} runs {@code a} if the test holds, and otherwise {@code b}, if there is a
+ *       {@code b}.
+ *   <li>{@code first(a, b)} runs {@code a} if it can run, and otherwise {@code b}. So {@code first(a, DONE)} means
+ *       "a, if possible".
+ *   <li>{@code either(a, b)} explores both {@code a} and {@code b}, since Linux may do either.
+ *   <li>{@code prefer(a, b)} runs {@code a} if it can run, and otherwise {@code b}, as Linux usually does. A check
+ *       that allows every kernel policy explores both. So {@code prefer(DONE, a)} means "a is allowed, but unusual".
+ *   <li>{@code usuallyIf(test, a)} runs {@code a} if the test holds and {@code a} can run. A check that allows
+ *       every kernel policy explores both running {@code a} and leaving it out.
+ *   <li>{@code byRelease(a, b)} runs {@code a} for Linux 6.12, and {@code b} for Linux 7.3.
+ *   <li>{@code orFailing(a, b)} runs {@code a}. If the test injects allocation failures, it also explores
+ *       {@code b}, the failing case.
+ *   <li>{@code show(kind, value)} adds a value to the outcome of the call.
+ *   <li>{@code returns(result)} ends the call with that result.
+ *   <li>{@code meets(limit)} records that the model is known to differ from Linux here, and goes on.
+ *   <li>{@code lacks(feature)} ends the call as unsupported by the model.
  * </ul>
+ *
+ * <p>{@code span.eachPage} and {@code span.eachFolio} run a plan for each address, or each mapped folio, of the range.
+ * The methods of {@link Allocation} pick a free page frame, and take the operation that their lambda makes for it. An
+ * {@link Rmap} finds the PTEs that map a folio. {@code busy} is false in all operations here: no other task holds a
+ * passing reference to the page.
  */
 final class AdvicePlans {
     private AdvicePlans() {}
@@ -68,6 +90,7 @@ final class AdvicePlans {
     static Plan pageout(Span span) {
         return sequence(
                 splitPartlyCovered(span),
+                // Reclaim each folio that only this process maps, and that lies wholly in the range.
                 span.eachFolio(folio -> usuallyIf(
                         m -> !Rmap.of(m, folio).isShared(m) && span.mapsWhole(m, folio), ReclaimPlans.reclaim(folio))));
     }
@@ -78,6 +101,7 @@ final class AdvicePlans {
      */
     static Plan pageoutHalves(Span span) {
         int half = span.len() / 2;
+        // whereMapped() runs the pageout on the mapped parts of a half.
         Plan upper = new Span(span.mm(), span.va().plus(half), span.len() - half).whereMapped(AdvicePlans::pageout);
         Plan lower = half == 0 ? DONE : new Span(span.mm(), span.va(), half).whereMapped(AdvicePlans::pageout);
         Plan halves = sequence(upper, lower);
@@ -93,6 +117,7 @@ final class AdvicePlans {
     static Plan cold(Span span) {
         return sequence(
                 splitPartlyCovered(span),
+                // Clear the access flag of each PTE. No store races with that.
                 span.eachPage(va -> attempt(new Age.Cold(span.mm(), va, /* races= */ false))));
     }
 
@@ -100,7 +125,9 @@ final class AdvicePlans {
     static Plan free(Span span) {
         return sequence(
                 splitPartlyCovered(span),
+                // At each address, mark the whole folio if possible, and otherwise the single page.
                 span.eachPage(va -> prefer(freeWholeFolio(span, va), attempt(new LazyFree.Mark(span.mm(), va)))),
+                // Afterwards, record a difference for each folio that Linux would have marked and the model has not.
                 span.eachFolio(folio ->
                         when(m -> isLazyFreedOnlyByLinux(m, span, folio), meets(PlanLimit.FREE_OF_SHARED_PAGE))));
     }
@@ -146,6 +173,7 @@ final class AdvicePlans {
             if (span.mapsWhole(m, folio)) {
                 return keep;
             }
+            // Keep the folio if the kernel considers it shared, and split it otherwise.
             return Rmap.of(m, folio).ifSeemsShared(keep, splitIfPossible);
         }));
     }
@@ -173,6 +201,7 @@ final class AdvicePlans {
     static Plan willneed(Span span) {
         return span.eachPage(va -> given(m -> {
             SlotId slot = Willneed.slotAt(m, span.mm(), va);
+            // If the page is in swap, read it into a free frame where that is possible.
             return slot == null
                     ? DONE
                     : first(Allocation.forSwapRead(slot, /* order= */ 0, page -> new Willneed(span.mm(), va, page)), DONE);
@@ -182,6 +211,7 @@ final class AdvicePlans {
     /** Splits each folio into folios of an order. Does nothing for order 1, which anonymous memory cannot have. */
     static Plan split(Span span, int order) {
         boolean isValidOrder = order == 0 || order >= FolioSizes.LEAST_ORDER;
+        // A folio that cannot be split is skipped.
         return isValidOrder ? span.eachFolio(folio -> prefer(MigrationPlans.split(folio, order), DONE)) : DONE;
     }
 
@@ -202,7 +232,8 @@ final class AdvicePlans {
      * longer is.
      */
     private static Plan skipIfSharingIsInDoubt(Pfn folio) {
-        // A plan in its raw form. "choosing" knows the run's history, which the machine's state does not record.
+        // This lambda is itself a plan. It is written without combinators to get at "choosing", which knows the history
+        // of the run. The state m does not record that history.
         return (m, choosing) -> {
             boolean isInDoubt = m.pagesOf(folio).size() > 1
                     && choosing.mayHaveHadThreeProcesses(m, folio)
@@ -217,6 +248,7 @@ final class AdvicePlans {
      * does not tell Linux's reasons for a refusal apart.
      */
     static Plan collapse(Span span, FolioSizes sizes) {
+        // The order of a folio that one PMD maps.
         int order = sizes.pmd() ? sizes.order() : Bounds.MAX_ORDER;
         // The addresses at which an aligned range of that order starts, and still ends inside the span.
         List<Va> starts = span.pages().stream()
@@ -224,7 +256,8 @@ final class AdvicePlans {
                 .toList();
         return sequence(
                 show(Remark.Kind.RESULT, Remark.UNKNOWN),
-                forEach(m -> starts, va -> prefer(collapse(span.mm(), va, order, sizes), DONE)));
+                // Collapse each of these ranges, and skip a range that cannot be collapsed.
+                forEach(m -> starts, va -> prefer(collapseRange(span.mm(), va, order, sizes), DONE)));
     }
 
     /**
@@ -232,7 +265,7 @@ final class AdvicePlans {
      * page that needs I/O. Linux 6.12 also skips a range without a writable PTE, for example a range that is in swap or
      * was just forked.
      */
-    private static Plan collapse(MmId mm, Va start, int order, FolioSizes sizes) {
+    private static Plan collapseRange(MmId mm, Va start, int order, FolioSizes sizes) {
         List<Va> pages = new Span(mm, start, 1 << order).pages();
         return given(m -> {
             boolean isShmem = m.offset(mm, start) != null;
@@ -240,7 +273,9 @@ final class AdvicePlans {
                 return lacks("large shmem folios");
             }
             List<Plan> alternatives = new ArrayList<>();
+            // The collapse succeeds: all pages are swapped in and copied.
             alternatives.add(sequence(swapIn(mm, pages, sizes), copyToLargeFolio(mm, start, order)));
+            // Or the collapse gives up at one page: it swaps in the pages before, and only starts that page's read.
             for (Va needingIo : firstAndLastNeedingIo(m, mm, pages)) {
                 List<Va> pagesBefore = pages.subList(0, pages.indexOf(needingIo));
                 alternatives.add(sequence(swapIn(mm, pagesBefore, sizes), startRead(mm, needingIo)));
@@ -248,6 +283,7 @@ final class AdvicePlans {
             Plan collapse = either(alternatives.toArray(Plan[]::new));
             boolean isEmpty = pages.stream().noneMatch(va -> m.mm(mm).ptes().has(va));
             boolean isWritable = pages.stream().anyMatch(va -> isWritable(m, mm, va));
+            // If the range has PTEs but no writable PTE, Linux 6.12 does nothing and Linux 7.3 collapses it.
             return isEmpty || isWritable ? collapse : byRelease(DONE, collapse);
         });
     }
@@ -287,14 +323,16 @@ final class AdvicePlans {
                 return DONE;
             }
             Plan read = Allocation.forSwapRead(slot, /* order= */ 0, page -> new Readahead(slot, page));
+            // If the read is possible, it is followed by the readahead of neighbouring pages.
             return first(sequence(read, new ReadaheadPlans(mm, va).afterRead()), DONE);
         });
     }
 
     /** Takes a read fault on each of the pages that is in swap. */
     private static Plan swapIn(MmId mm, List<Va> pages, FolioSizes sizes) {
+        // thenAccess(DONE, ...) takes the faults but makes no access, and ignores a signal.
         return forEach(
-                start -> pages,
+                state -> pages,
                 va -> when(
                         m -> m.mm(mm).swap(va) != null,
                         new FaultPlans(mm, va, /* write= */ false, sizes, /* outOfMemory= */ DONE).thenAccess(DONE, signal -> DONE)));
@@ -306,8 +344,9 @@ final class AdvicePlans {
         // An operation with a null page stands for a failed allocation.
         Plan failToAllocate = take(new Collapse(mm, start, order, null, /* busy= */ false));
         Plan install = sequence(take(new Collapse.Install(mm)), meets(PlanLimit.COLLAPSE_TO_PMD));
-        return sequence(
-                orFailing(first(allocate, DONE), failToAllocate), attempt(new Collapse.Copy(mm)), first(install, DONE));
+        // Each of the three steps is skipped if it cannot run, for example after the allocation has failed.
+        Plan allocateOrFail = orFailing(first(allocate, DONE), failToAllocate);
+        return sequence(allocateOrFail, attempt(new Collapse.Copy(mm)), first(install, DONE));
     }
 
     /**
@@ -317,9 +356,12 @@ final class AdvicePlans {
     static Plan merge(Span span) {
         MmId mm = span.mm();
         return sequence(
+                // 1. Give up if the range has a large folio.
                 span.eachFolio(folio -> usuallyIf(m -> m.pagesOf(folio).size() > 1, lacks("KSM on large folios"))),
+                // 2. Write-protect each page that has a duplicate.
                 span.eachPage(va -> usuallyIf(
                         m -> equalPages(m, span, va).size() > 1, take(new Ksm.Protect(mm, va, /* busy= */ false)))),
+                // 3. Merge each of these pages into the second page with the same data.
                 span.eachPage(va -> given(m -> {
                     List<Pfn> equal = equalPages(m, span, va);
                     return equal.size() < 2 ? DONE : prefer(take(new Ksm.Merge(mm, va, equal.get(1))), DONE);
@@ -349,6 +391,7 @@ final class AdvicePlans {
     static Plan unmerge(Span span, FolioSizes sizes) {
         return span.eachPage(va -> given(m -> {
             Pfn page = m.mm(span.mm()).page(va);
+            // unshare() is the fault that copies the page. If its allocation fails, the call returns ENOMEM.
             return page != null && m.folio(page).ksm()
                     ? new FaultPlans(span.mm(), va, /* write= */ false, sizes, returns("ENOMEM")).unshare()
                     : DONE;

@@ -26,6 +26,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Each method gets a function that makes the operation for a candidate frame or slot. The lower half of the frames
  * is NUMA node 0, and the upper half is node 1.
+ *
+ * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
+ * state. This file builds plans with these combinators of {@link Plans}:
+ *
+ * <ul>
+ *   <li>{@code take(op)} runs an operation. It waits if a lock is held, and cannot run if the operation is rejected
+ *       for another reason.
+ *   <li>{@code NEVER} cannot run.
+ *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
+ *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
+ *   <li>{@code orFailing(a, b)} runs {@code a}. If the test injects allocation failures, it also explores
+ *       {@code b}, the failing case.
+ *   <li>{@code lacks(feature)} ends the call as unsupported by the model.
+ * </ul>
  */
 public final class Allocation {
     /**

@@ -32,9 +32,26 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * never has a write fault. A call or an argument that the model does not support gets the plan {@code lacks(feature)},
  * which only names the missing feature, and the test is skipped. {@link OpCalls} has the reverse mapping.
  *
- * <p>The plans are built from the combinators of {@link Plans}. A {@link Span} is the call's range of pages.
+ * <p>A {@link Span} is the call's range of pages.
  * {@code span.advise(refuses, plan)} runs a plan on its mapped parts as madvise(2) does, and returns EINVAL at a VMA
  * that {@code refuses}. {@code span.untilHole(plan)} stops at the first unmapped page.
+ *
+ * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
+ * state. This file builds plans with these combinators of {@link Plans}:
+ *
+ * <ul>
+ *   <li>{@code take(op)} runs an operation. It waits if a lock is held, and cannot run if the operation is rejected
+ *       for another reason.
+ *   <li>{@code DONE} does nothing.
+ *   <li>{@code WAIT} waits for another task.
+ *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
+ *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
+ *   <li>{@code when(test, a, b)} runs {@code a} if the test holds, and otherwise {@code b}, if there is a
+ *       {@code b}.
+ *   <li>{@code first(a, b)} runs {@code a} if it can run, and otherwise {@code b}.
+ *   <li>{@code returns(result)} ends the call with that result.
+ *   <li>{@code lacks(feature)} ends the call as unsupported by the model.
+ * </ul>
  *
  * @param sizes the folio sizes that are enabled
  * @param shownGranules the granules that {@code read} shows
@@ -47,8 +64,8 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
     public static final int MOST_OFFSETS = 1024;
 
     /**
-     * The arguments that the plans support with every value. Whoever runs the plans takes care of races and injected
-     * failures.
+     * The arguments that the plans support with every value. The plans ignore the arguments for races and injected
+     * failures, because the code that runs the plans handles these arguments.
      */
     private static final Set<Arg> SUPPORTED_ARGS = EnumSet.of(
             Arg.MM,
@@ -78,7 +95,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             Arg.RACE,
             Arg.DELAY);
 
-    /** The values of other arguments that the plans support, besides their defaults. */
+    /** For an argument that is not in {@link #SUPPORTED_ARGS}, the plans support only its default and these values. */
     private static final Set<String> SUPPORTED_VALUES = Set.of("prot=ro", "prot=none", "map=shared", "view=each");
 
     /** For {@link Span#advise}: no VMA refuses the advice. */
@@ -111,11 +128,13 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
     }
 
     /**
-     * Checks that the model supports the call's arguments, and then finds its plan. The three methods below are tried
-     * in turn: each passes the calls that it does not know to the next.
+     * Checks that the model supports the call's arguments, and then finds its plan. {@link #accessPlan},
+     * {@link #mappingPlan} and {@link #pagingPlan} are tried in turn: each passes the calls that it does not know to
+     * the next.
      */
     private Plan planOf(Call call) {
         for (Arg arg : call.type().args()) {
+            // has() is true if the argument differs from its default.
             if (call.has(arg) && !SUPPORTED_ARGS.contains(arg)) {
                 String written = arg.text() + "=" + call.word(arg);
                 if (!SUPPORTED_VALUES.contains(written)) {
@@ -123,6 +142,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
                 }
             }
         }
+        // The model has a limited address space. destination() is the range to which an mremap moves the pages.
         if (call.type().takes(Arg.VA)
                 && Math.max(call.range().end(), call.destination().end()) > Va.MAX) {
             return lacks("addresses from page " + Va.MAX + " on");
@@ -163,29 +183,34 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case MMAP -> sequence(VmaPlans.mmap(call, span), accesses.populateIfAsked(/* refused= */ DONE));
             case MUNMAP -> VmaPlans.munmap(span);
             case MUNMAP_ALL -> VmaPlans.munmapAll(mm);
+            // Change the protection up to the first hole, and then fault in the mlocked pages that became writable.
             case MPROTECT ->
                 accesses.populatingLocked(
                         span.untilHole(part -> VmaPlans.mprotect(part, VmaPlans.prot(call), call.has(Arg.MTE))));
-            // A KSM page is found by its address, so a move unmerges it.
+            // KSM finds a merged page by its address. So if the range moves, Linux first unmerges its pages.
             case MREMAP ->
                 sequence(
                         call.get(Arg.TO) == call.va() ? DONE : AdvicePlans.unmerge(span, sizes),
                         VmaPlans.mremap(call, span));
+            // Lock the VMAs up to the first hole, and then fault their pages in if the call asks for that.
             case MLOCK ->
                 sequence(
                         span.untilHole(part -> take(new Mlock(mm, part.va(), part.len()))),
                         accesses.populateIfAsked(/* refused= */ returns("ENOMEM")));
             case MUNLOCK -> span.untilHole(part -> take(new Munlock(mm, part.va(), part.len())));
+            // The number of pages in locked VMAs, as VmLck in /proc/pid/status.
             case VMLCK -> given(m -> returns(m.mm(mm).vmas().count(Vma::locked)));
             case FORK -> VmaPlans.fork(mm, MmId.of(call.get(Arg.CHILD)));
             case EXIT -> VmaPlans.exit(mm);
             case DONTFORK, DOFORK, WIPEONFORK, KEEPONFORK ->
                 VmaPlans.adviseFork(span, ForkAdvice.valueOf(call.type().name()));
             case DONTNEED -> span.advise(Vma::locked, VmaPlans::dontneed);
+            // The model cannot zap in a locked VMA, so the call is supported only where plain DONTNEED can run.
             case DONTNEED_LOCKED ->
                 span.advise(NEVER_REFUSED, part -> first(VmaPlans.dontneed(part), lacks("zapping in a locked VMA")));
             case REMOVE -> span.advise(vma -> vma.locked() || !vma.shared(), FilePlans::remove);
             case PUNCH -> FilePlans.punch(call, call.len());
+            // A truncation is a hole that reaches to the end of the file.
             case TRUNCATE -> FilePlans.punch(call, Integer.MAX_VALUE);
             case FALLOCATE -> FilePlans.fallocate(call);
             default -> pagingPlan(call, span, accesses);
@@ -211,8 +236,8 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case KSM -> span.advise(NEVER_REFUSED, AdvicePlans::merge);
             case UNMERGEABLE -> span.advise(NEVER_REFUSED, part -> AdvicePlans.unmerge(part, sizes));
             case HUGEPAGE, NOHUGEPAGE -> span.advise(NEVER_REFUSED, AdvicePlans::adviseHugePages);
-            // These calls change nothing in the model. A sleep has no I/O to wait for, since each call completes its
-            // own I/O. And thp only changes the folio sizes for later calls.
+            // These calls change nothing in the model. OBSERVE only looks at the state. SLEEP has no I/O to wait for,
+            // since each call completes its own I/O. THP only changes the folio sizes for later calls.
             case OBSERVE, SLEEP, THP -> DONE;
             default -> lacks(call.type().text());
         };

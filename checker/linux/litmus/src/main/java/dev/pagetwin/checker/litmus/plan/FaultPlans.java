@@ -45,18 +45,36 @@ import java.util.function.Function;
  * <p>{@link #thenAccess} is the entry point. It loops: if the PTE permits the access, the access follows; if the VMA
  * forbids it, a signal follows; otherwise the handler for this kind of PTE runs, and the access is tried again.
  *
- * <p>A plan lists the operations of the specification that Linux takes for a call. It is built from the combinators of
- * {@link Plans}, in which {@code m} is the model's current state:
+ * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
+ * state. This file builds plans with these combinators of {@link Plans}:
  *
  * <ul>
- *   <li>{@code take} runs an operation, and {@code attempt} does so only if its guard allows it.
- *   <li>{@code given} builds a plan from the state at that point.
- *   <li>{@code first} runs the first plan that can run, and {@code either} explores all of them.
- *   <li>{@code prefer} and {@code usuallyIf} follow Linux's usual policy, though another choice would be legal.
- *   <li>{@code byRelease} has one plan for Linux 6.12 and one for 7.3.
- *   <li>{@code orFailing} adds what happens if an allocation is made to fail.
- *   <li>{@code meets} notes a known difference from Linux, and {@code lacks} gives up on what is not modelled.
+ *   <li>{@code take(op)} runs an operation. It waits if a lock is held, and cannot run if the operation is rejected
+ *       for another reason.
+ *   <li>{@code attempt(op)} runs an operation if it is allowed, and otherwise does nothing.
+ *   <li>{@code DONE} does nothing.
+ *   <li>{@code NEVER} cannot run.
+ *   <li>{@code WAIT} waits for another task.
+ *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
+ *   <li>{@code forEach(m -> items, item -> plan)} runs one plan for each item in turn.
+ *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
+ *   <li>{@code when(test, a, b)} runs {@code a} if the test holds, and otherwise {@code b}, if there is a
+ *       {@code b}.
+ *   <li>{@code first(a, b)} runs {@code a} if it can run, and otherwise {@code b}. So {@code first(a, DONE)} means
+ *       "a, if possible".
+ *   <li>{@code either(a, b)} explores both {@code a} and {@code b}, since Linux may do either.
+ *   <li>{@code prefer(a, b)} runs {@code a} if it can run, and otherwise {@code b}, as Linux usually does. A check
+ *       that allows every kernel policy explores both.
+ *   <li>{@code byRelease(a, b)} runs {@code a} for Linux 6.12, and {@code b} for Linux 7.3.
+ *   <li>{@code orFailing(a, b)} runs {@code a}. If the test injects allocation failures, it also explores
+ *       {@code b}, the failing case.
+ *   <li>{@code show(kind, value)} adds a value to the outcome of the call.
+ *   <li>{@code meets(limit)} records that the model is known to differ from Linux here, and goes on.
  * </ul>
+ *
+ * <p>The methods of {@link Allocation} pick a free page frame, and take the operation that their lambda makes for it. A
+ * page is <em>exclusive</em> if it has {@code PG_anon_exclusive}. {@code busy} is false in all operations here: no
+ * other task holds a passing reference to the page.
  *
  * @param write whether the access is a write
  * @param sizes the folio sizes that a fault may allocate
@@ -76,6 +94,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         return sequence(reportFault, faultUntilPermitted(access, refused));
     }
 
+    /** The loop of {@link #thenAccess}: handles one fault, and then starts over. */
     private Plan faultUntilPermitted(Plan access, Function<String, Plan> refused) {
         return given(m -> {
             if (ptePermits(m)) {
@@ -90,8 +109,9 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
             }
             Plan again = faultUntilPermitted(access, refused);
             Pte.Present pte = m.mm(mm).present(va);
-            // Where tag storage is allocated on demand, a PTE stays inaccessible until its page has got tag storage.
-            // pte.waits() is true until then.
+            // Some machines allocate the memory for a page's tags (its "tag storage") on demand. The PTE then stays
+            // inaccessible, and pte.waits() is true, until a fault has got that memory. If the fault cannot get the
+            // memory, the access is refused with SIGBUS.
             if (pte != null && pte.waits()) {
                 return new StoragePlans(mm, va, pte.page()).fault(again, refused.apply("SIGBUS"));
             }
@@ -117,6 +137,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         } else if (pte instanceof Pte.Swap) {
             return new SwapInPlans(mm, va, write, sizes, outOfMemory).anonymous();
         } else if (pte instanceof Pte.Zero) {
+            // A write to the zero page gets a new page.
             return Allocation.page(page -> new ZeroPage.Cow(mm, va, page), outOfMemory);
         } else if (pte != null) {
             // The PTE is present, so this is a write to a read-only page.
@@ -128,7 +149,10 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         return write ? firstWrite() : firstRead();
     }
 
-    /** A read of empty anonymous memory maps the zero page. The model has no huge zero page. */
+    /**
+     * A read of empty anonymous memory maps the zero page. Where Linux could map the huge zero page, which the model
+     * lacks, the plan records that difference.
+     */
     private Plan firstRead() {
         return sequence(
                 when(m -> sizes.pmd() && isInEmptyPmd(m), meets(PlanLimit.HUGE_ZERO_PAGE)),
@@ -166,6 +190,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
             return orFailing(allocate, failAndFallBack);
         });
         Va pmdStart = FolioSizes.alignDown(va, sizes.order());
+        // Allocate a THP. After an injected failure, fall back to a large folio, and then to a small page.
         Plan huge = orFailing(
                 Allocation.folio(sizes.order(), page -> new Pmd.Fault(mm, pmdStart, page)),
                 sequence(take(new Pmd.Fault(mm, pmdStart, null)), first(large, small, DONE)));
@@ -177,11 +202,13 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         // The start of the PMD mapping that contains va, or null if va is not PMD-mapped.
         Va pmd = m.mm(mm).leafOf(va);
         if (pmd != null) {
+            // Make the whole PMD writable if possible. Otherwise split it, and the next fault handles the PTE.
             return first(take(new Pmd.Reuse(mm, pmd)), take(new Pmd.Split(mm, pmd, /* freeze= */ false)));
         }
         Plan copy = sequence(
                 Allocation.page(page -> new Cow.Copy(mm, va, page, /* busy= */ false), outOfMemory),
                 attempt(new Cow.Map(mm)));
+        // Reuse the page if possible. Otherwise reuse it as part of a large folio, or else copy it.
         return first(take(new Cow.Reuse(mm, va)), prefer(take(new LargeReuse(mm, va)), copy));
     }
 
@@ -201,8 +228,11 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         if (write) {
             return fault;
         }
-        // "before" is the state before the fault, and "after" the state once all pages are mapped.
-        return given(before -> sequence(fault, prefer(mapNeighbours, DONE), given(after -> dirtyPtesOfDirtyFolios(before, after))));
+        // A read fault usually maps the neighbours too. The new PTEs are then found by comparing two states.
+        return given(before -> {
+            Plan dirtyNewPtes = given(after -> dirtyPtesOfDirtyFolios(before, after));
+            return sequence(fault, prefer(mapNeighbours, DONE), dirtyNewPtes);
+        });
     }
 
     /** In Linux 7.3, {@code set_pte_range} makes a new PTE dirty at once if its folio is dirty anyway. */
@@ -254,9 +284,12 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         Plan copy = Allocation.page(page -> new Unshare.Copy(mm, va, page, /* busy= */ false), outOfMemory);
         Plan dirtyPte = dirty(mm, List.of(va));
         // Linux 6.12 maps the copy with a dirty PTE. Linux 7.3 does so only since 7.3.9, so it may do either.
-        Plan map = first(sequence(take(new Cow.Map(mm)), byRelease(dirtyPte, either(dirtyPte, DONE))), DONE);
+        Plan dirtyPteByRelease = byRelease(dirtyPte, either(dirtyPte, DONE));
+        // Map the copy, if there is one to map.
+        Plan map = first(sequence(take(new Cow.Map(mm)), dirtyPteByRelease), DONE);
         // The model copies a page of a large folio even for its only owner, which is a known difference from Linux 7.3.
         Plan noteDifferenceFromLinux = when(this::isSoleOwnerOfLargeFolio, byRelease(DONE, meets(PlanLimit.LARGE_FOLIO_UNSHARE)));
+        // Make the page itself exclusive if possible. Otherwise copy it. If neither applies, do nothing.
         return first(take(new Unshare.Reuse(mm, va)), sequence(noteDifferenceFromLinux, copy, map), DONE);
     }
 

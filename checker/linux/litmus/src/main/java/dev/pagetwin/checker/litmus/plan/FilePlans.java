@@ -23,7 +23,28 @@ import dev.pagetwin.spec.state.Va;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** Builds the {@link Plan}s of the calls on the test's shmem file. See {@link Plans} for the combinators. */
+/**
+ * Builds the {@link Plan}s of the calls on the test's shmem file.
+ *
+ * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
+ * state. This file builds plans with these combinators of {@link Plans}:
+ *
+ * <ul>
+ *   <li>{@code take(op)} runs an operation. It waits if a lock is held, and cannot run if the operation is rejected
+ *       for another reason.
+ *   <li>{@code DONE} does nothing.
+ *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
+ *   <li>{@code forEach(m -> items, item -> plan)} runs one plan for each item in turn.
+ *   <li>{@code repeatWhile(test, a)} runs {@code a} for as long as the test holds.
+ *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
+ *   <li>{@code first(a, b)} runs {@code a} if it can run, and otherwise {@code b}. So {@code first(a, DONE)} means
+ *       "a, if possible".
+ *   <li>{@code show(kind, value)} adds a value to the outcome of the call.
+ *   <li>{@code returns(result)} ends the call with that result.
+ *   <li>{@code meets(limit)} records that the model is known to differ from Linux here, and goes on.
+ *   <li>{@code lacks(feature)} ends the call as unsupported by the model.
+ * </ul>
+ */
 final class FilePlans {
     private FilePlans() {}
 
@@ -57,6 +78,7 @@ final class FilePlans {
         return eachOffset(call, call.len(), offset -> {
             Plan allocate = Allocation.page(page -> new Shmem.Add(offset, page), returns("ENOMEM"));
             Plan fillHole = sequence(allocate, meets(PlanLimit.FALLOCATED_PAGE));
+            // fillHole can run only if the page is still not resident after the swap-in.
             return sequence(swapIn(offset), first(fillHole, DONE));
         });
     }
@@ -66,6 +88,7 @@ final class FilePlans {
         return eachOffset(
                 call,
                 1,
+                // Swap the page in if necessary, report that there was no signal, and show its data.
                 offset -> sequence(swapIn(offset), show(Remark.Kind.SIGNAL, "none"), given(m -> {
                     Pfn page = m.file().resident(offset);
                     return show(
@@ -78,6 +101,7 @@ final class FilePlans {
      * the page, so any process that has one is used.
      */
     private static Plan swapIn(Offset offset) {
+        // Take swap-in faults through the first such VMA until the page has left swap.
         return repeatWhile(m -> m.file().swapped(offset) != null, given(m -> {
             for (MmId mm : m.mms().keys()) {
                 Va va = m.mm(mm)

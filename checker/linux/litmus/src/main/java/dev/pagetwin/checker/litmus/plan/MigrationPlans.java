@@ -27,11 +27,33 @@ import java.util.function.BiPredicate;
 
 /**
  * Builds the {@link Plan}s that migrate or split one folio. Each plan isolates the folio, replaces its PTEs with
- * migration entries, moves or splits it, restores the PTEs, and unlocks it. A plan lists the operations of the
- * specification that Linux takes, and {@code m} is the model's current state. Among the combinators of {@link Plans},
- * {@code take} runs an operation, and {@code attempt} runs it only if it is possible. {@code first} runs the first plan
- * that can run. {@code prefer} does the same, but marks a choice of policy. {@code given} builds a plan from the state
- * at that point, and {@code meets} notes a known difference from Linux.
+ * migration entries, moves or splits it, restores the PTEs, and unlocks it.
+ *
+ * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
+ * state. This file builds plans with these combinators of {@link Plans}:
+ *
+ * <ul>
+ *   <li>{@code take(op)} runs an operation. It waits if a lock is held, and cannot run if the operation is rejected
+ *       for another reason.
+ *   <li>{@code attempt(op)} runs an operation if it is allowed, and otherwise does nothing.
+ *   <li>{@code DONE} does nothing.
+ *   <li>{@code NEVER} cannot run.
+ *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
+ *   <li>{@code forEach(m -> items, item -> plan)} runs one plan for each item in turn.
+ *   <li>{@code repeat(a)} runs {@code a} for as long as it can run.
+ *   <li>{@code repeatWhile(test, a)} runs {@code a} for as long as the test holds.
+ *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
+ *   <li>{@code when(test, a, b)} runs {@code a} if the test holds, and otherwise {@code b}, if there is a
+ *       {@code b}.
+ *   <li>{@code first(a, b)} runs {@code a} if it can run, and otherwise {@code b}. So {@code first(a, DONE)} means
+ *       "a, if possible".
+ *   <li>{@code prefer(a, b)} runs {@code a} if it can run, and otherwise {@code b}, as Linux usually does. A check
+ *       that allows every kernel policy explores both.
+ *   <li>{@code orFailing(a, b)} runs {@code a}. If the test injects allocation failures, it also explores
+ *       {@code b}, the failing case.
+ *   <li>{@code returns(result)} ends the call with that result.
+ *   <li>{@code meets(limit)} records that the model is known to differ from Linux here, and goes on.
+ * </ul>
  */
 final class MigrationPlans {
     private MigrationPlans() {}
@@ -50,6 +72,7 @@ final class MigrationPlans {
 
     /** Migrates a folio to a node. {@code ifStays} runs if it cannot move. */
     private static Plan migrate(Pfn folio, int node, Plan ifStays) {
+        // Isolate the folio, try to move it, and finish. ifStays runs if the isolation or the move fails.
         return first(
                 sequence(
                         take(new Migrate.Isolate(folio)),
@@ -64,8 +87,10 @@ final class MigrationPlans {
         Plan migration = sequence(
                 take(new Migrate.Isolate(page)),
                 move(page, (m, to) -> Allocation.nodeOf(m, to) == Allocation.nodeOf(m, page)),
+                // Take the old page out of use. If that is not possible, end the migration and return EBUSY.
                 first(take(new SoftOffline(page)), sequence(take(new Migrate.Finish(page)), returns("EBUSY"))));
-        // The split frees a page of zeroes, which then needs no migration.
+        // Split a large folio first. The split frees a page of zeroes, which then needs no migration. If the migration
+        // cannot begin, the call returns EBUSY.
         return sequence(first(split(page, /* order= */ 0), DONE), when(m -> !m.free(page), first(migration, returns("EBUSY"))));
     }
 
@@ -107,12 +132,14 @@ final class MigrationPlans {
                 return NEVER;
             }
             Rmap rmap = Rmap.of(m, page);
+            // Isolate and unmap the folio, split it, map the pieces again, and release each piece.
             return sequence(
                     take(new Migrate.Isolate(rmap.head())),
                     isPartlyTagged(m, rmap.head()) ? meets(PlanLimit.SPLIT_OF_PARTLY_TAGGED) : DONE,
                     splitPmds(rmap),
                     unmap(rmap),
                     attempt(new Split(rmap.head(), /* busy= */ false, order, /* uneven= */ false)),
+                    // Linux usually maps the zero page in place of each zero-filled piece.
                     prefer(rmap.walk((mm, va) -> attempt(new ZeroPage.Remap(mm, va))), DONE),
                     remap(rmap),
                     forEach(afterSplit -> m.pagesOf(page), piece -> attempt(new Migrate.Finish(piece))));
@@ -134,6 +161,7 @@ final class MigrationPlans {
      * gets only one attempt.
      */
     private static Plan unmap(Rmap rmap) {
+        // At the first address where that is possible, unmap a whole PMD, or else one PTE.
         Plan unmapNext = rmap.atFirst((mm, va) -> first(take(new Pmd.Unmap(mm, va)), take(new Migrate.Unmap(mm, va))));
         Plan unmapAllUnlessPinned = repeat(when(m -> m.pinsOfFolio(rmap.head()) == 0, unmapNext, NEVER));
         Plan singleAttempt = first(unmapNext, DONE);
@@ -144,6 +172,7 @@ final class MigrationPlans {
     private static Plan remap(Rmap rmap) {
         return repeatWhile(
                 rmap::hasMigrationEntries,
+                // At the first address where that is possible, remap a whole PMD, or else one PTE.
                 rmap.atFirst((mm, va) -> first(take(new Pmd.Remap(mm, va)), take(new Migrate.Remap(mm, va)))));
     }
 }

@@ -16,6 +16,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Builds the {@link Plan} of move_pages(2). Linux collects folios into a batch until it meets an address that it skips,
  * and then migrates the batch. If a folio of the batch cannot be moved, the call ends there.
  *
+ * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
+ * state. This file builds plans with these combinators of {@link Plans}:
+ *
+ * <ul>
+ *   <li>{@code DONE} does nothing.
+ *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
+ *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
+ *   <li>{@code prefer(a, b)} runs {@code a} if it can run, and otherwise {@code b}, as Linux usually does. A check
+ *       that allows every kernel policy explores both.
+ *   <li>{@code show(kind, value)} adds a value to the outcome of the call.
+ * </ul>
+ *
  * @param span the pages that the call names
  * @param node the NUMA node to move to
  * @param onlyExclusive whether folios that another process maps too are skipped
@@ -48,9 +60,11 @@ record MovePagesPlans(Span span, int node, boolean onlyExclusive) {
             if (folio == null || folio.equals(previous)) {
                 return skip;
             }
+            // Move this folio, and go on with the next address. If the folio stays, the call's result is unknown.
             Plan migration = sequence(
                     MigrationPlans.migrateOrSplit(folio, node, show(Remark.Kind.RESULT, Remark.UNKNOWN)),
                     given(after -> from(index + 1, folio, hasFailed || staysElsewhere(after, va))));
+            // Linux usually skips a folio that is on the node already, and a shared folio if onlyExclusive is set.
             Plan preferSkip = prefer(skip, migration);
             Plan byNode = Allocation.nodeOf(m, folio) == node ? preferSkip : prefer(migration, skip);
             return onlyExclusive ? Rmap.of(m, folio).ifSeemsShared(preferSkip, byNode) : byNode;

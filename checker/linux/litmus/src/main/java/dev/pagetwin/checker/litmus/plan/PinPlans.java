@@ -21,6 +21,23 @@ import dev.pagetwin.spec.state.Pfn;
  * Builds the {@link Plan}s of the calls that pin a page, write to it as a device does, and unpin it. On a real kernel,
  * the test pins a page by registering it as an io_uring buffer.
  *
+ * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
+ * state. This file builds plans with these combinators of {@link Plans}:
+ *
+ * <ul>
+ *   <li>{@code take(op)} runs an operation. It waits if a lock is held, and cannot run if the operation is rejected
+ *       for another reason.
+ *   <li>{@code attempt(op)} runs an operation if it is allowed, and otherwise does nothing.
+ *   <li>{@code DONE} does nothing.
+ *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
+ *   <li>{@code forEach(m -> items, item -> plan)} runs one plan for each item in turn.
+ *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
+ *   <li>{@code when(test, a, b)} runs {@code a} if the test holds, and otherwise {@code b}, if there is a
+ *       {@code b}.
+ *   <li>{@code returns(result)} ends the call with that result.
+ *   <li>{@code meets(limit)} records that the model is known to differ from Linux here, and goes on.
+ * </ul>
+ *
  * @param span the page that the call names
  */
 record PinPlans(Span span, FolioSizes sizes) {
@@ -35,6 +52,7 @@ record PinPlans(Span span, FolioSizes sizes) {
     Plan pin() {
         Plan pin = given(m -> {
             Pfn page = m.mm(span.mm()).presentAt(span.va()).page();
+            // Pin a page outside tag storage at once. Migrate any other page away, and start over.
             return m.blockAround(page) == null
                     ? take(new Pin(span.mm(), span.va(), /* write= */ true))
                     : sequence(take(new Migrate.Isolate(page)), MigrationPlans.evacuate(page), pin());
@@ -56,6 +74,7 @@ record PinPlans(Span span, FolioSizes sizes) {
 
     /** Writes data to the pinned page, without going through the page tables. */
     Plan dma(int data) {
+        // Write through each pin. If the folio is clean, first record that the model may differ from Linux.
         return forEach(
                 m -> m.mm(span.mm()).pins().keys(),
                 va -> sequence(

@@ -20,8 +20,12 @@ import java.util.function.Predicate;
  *
  * <p>An operation is <em>enabled</em> if its guard accepts the current state. A plan is a function from the machine's
  * state {@code m} to its possible next <em>moves</em>, and is enabled if it has at least one. A {@link PlanMove} has
- * remarks to report, an operation to take (or null), and the rest of the plan. The plan's second argument,
- * {@link Choosing}, says which of Linux's alternatives to offer.
+ * remarks to report, an operation to take (or null), and the rest of the plan. To <em>offer</em> a move is to return
+ * it, so that the search explores it.
+ *
+ * <p>The plan's second argument, {@code choosing}, describes the kernel under test: its release, whether allocations
+ * may fail, and whether to follow only its usual policy (see {@link Choosing}). So each lambda
+ * {@code (m, choosing) -> moves} below is a plan, and {@code plan.next(m, choosing)} asks another plan for its moves.
  */
 final class Plans {
     /** Does nothing. */
@@ -55,7 +59,7 @@ final class Plans {
         }
     }
 
-    /** See {@link #lacks}. */
+    /** The plan that {@link #lacks} returns. A record, so that callers can recognise it and read the feature. */
     record Lack(String feature) implements Plan {
         @Override
         public List<PlanMove> next(Machine m, Choosing choosing) {
@@ -73,6 +77,7 @@ final class Plans {
      */
     static Plan take(Op op) {
         return (m, choosing) -> {
+            // The reason why the operation cannot run, or null if it can.
             Rejection rejection = op.guard(m);
             if (rejection != null) {
                 return LOCKS.contains(rejection) ? WAIT.next(m, choosing) : List.of();
@@ -89,6 +94,7 @@ final class Plans {
 
     /** Runs {@code plan}. Where the test injects allocation failures, {@code failure} is offered as an alternative. */
     static Plan orFailing(Plan plan, Plan failure) {
+        // Offer the normal plan, and also the failure, with a remark that the failure was injected.
         Plan injecting = either(plan, sequence(show(Remark.Kind.INJECTED, ""), failure));
         return (m, choosing) -> (choosing.injectsFailure() ? injecting : plan).next(m, choosing);
     }
@@ -101,7 +107,10 @@ final class Plans {
         return new Sequence(DONE, parts, 0);
     }
 
-    /** The first plan that is enabled. */
+    /**
+     * Runs the first of the plans that is enabled. {@code DONE} is always enabled, so {@code first(plan, DONE)} runs
+     * the plan if possible, and otherwise does nothing.
+     */
     static Plan first(Plan... plans) {
         return (m, choosing) -> {
             for (Plan plan : plans) {
@@ -119,17 +128,20 @@ final class Plans {
         return (m, choosing) -> plan.apply(m).next(m, choosing);
     }
 
+    /** Runs the plan if the test holds when this point is reached, and otherwise does nothing. */
     static Plan when(Predicate<Machine> test, Plan plan) {
         return when(test, plan, DONE);
     }
 
+    /** Runs {@code plan} if the test holds when this point is reached, and {@code otherwise} if it does not. */
     static Plan when(Predicate<Machine> test, Plan plan, Plan otherwise) {
         return given(m -> test.test(m) ? plan : otherwise);
     }
 
     /** Repeats a plan as long as it is enabled. Each round must take an operation. */
     static Plan repeat(Plan round) {
-        // given() delays the recursive call until the round has run.
+        // Run one round and then repeat, or end if the round is not enabled. given() delays the recursive call until
+        // the round has run.
         return first(sequence(round, given(m -> repeat(round))), DONE);
     }
 
@@ -156,7 +168,11 @@ final class Plans {
         };
     }
 
-    /** A choice that Linux makes by state that the model lacks. See {@link Choosing#hiddenChoice}. */
+    /**
+     * Offers plans among which Linux picks by state that the model lacks, such as the order of an rmap walk.
+     *
+     * @param state a key for that state. Within one call, Linux makes the same pick for equal keys
+     */
     static Plan hiddenChoice(Object state, List<Plan> plans) {
         return (m, choosing) ->
                 either(choosing.hiddenChoice(state, plans).toArray(Plan[]::new)).next(m, choosing);
@@ -172,6 +188,7 @@ final class Plans {
 
     /** A plan that the kernel's policy may run or leave out. Normally it runs if the test holds and it is enabled. */
     static Plan usuallyIf(Predicate<Machine> test, Plan plan) {
+        // Both branches allow both choices. The test only decides which choice comes first, and so is the usual one.
         return when(test, prefer(plan, DONE), prefer(DONE, plan));
     }
 

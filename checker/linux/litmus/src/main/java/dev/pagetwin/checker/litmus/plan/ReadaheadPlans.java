@@ -21,6 +21,16 @@ import java.util.List;
  * The model cannot predict which: Linux sizes its window by earlier hits, and its slots are in another order than the
  * model's. So for each neighbour the plan offers both to read it and to leave it.
  *
+ * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
+ * state. This file builds plans with these combinators of {@link Plans}:
+ *
+ * <ul>
+ *   <li>{@code DONE} does nothing.
+ *   <li>{@code forEach(m -> items, item -> plan)} runs one plan for each item in turn.
+ *   <li>{@code either(a, b)} explores both {@code a} and {@code b}, since Linux may do either.
+ *   <li>{@code meets(limit)} records that the model is known to differ from Linux here, and goes on.
+ * </ul>
+ *
  * @param va the address of the fault
  */
 record ReadaheadPlans(MmId mm, Va va) {
@@ -32,6 +42,7 @@ record ReadaheadPlans(MmId mm, Va va) {
 
     /** What follows the read of a fault's own page into the swap cache. */
     Plan afterRead() {
+        // This lambda is itself a plan. "choosing" describes the kernel under test: its release and its readahead.
         return (m, choosing) -> plan(m, choosing).next(m, choosing);
     }
 
@@ -59,6 +70,7 @@ record ReadaheadPlans(MmId mm, Va va) {
         if (neighbours.size() > MOST_NEIGHBOURS) {
             return meets(limit);
         }
+        // For each neighbour, explore both leaving it in swap and reading it.
         return forEach(
                 now -> neighbours,
                 slot -> either(DONE, Allocation.forSwapRead(slot, 0, page -> new Readahead(slot, page))));

@@ -47,21 +47,43 @@ import java.util.stream.IntStream;
 /**
  * Builds the {@link Plan}s of reclaim and swapoff.
  *
- * <p>A plan lists the operations of the specification that Linux takes for a call. It is built from the combinators of
- * {@link Plans}, in which {@code m} is the model's current state:
+ * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
+ * state. This file builds plans with these combinators of {@link Plans}:
  *
  * <ul>
- *   <li>{@code take} runs an operation, and {@code attempt} does so only if its guard allows it.
- *   <li>{@code given} builds a plan from the state at that point.
- *   <li>{@code first} runs the first plan that can run, and {@code either} explores all of them.
- *   <li>{@code prefer} and {@code usuallyIf} follow Linux's usual policy, though another choice would be legal.
- *   <li>{@code byRelease} has one plan for Linux 6.12 and one for 7.3.
- *   <li>{@code orFailing} adds what happens if an allocation is made to fail.
- *   <li>{@code meets} notes a known difference from Linux, and {@code lacks} gives up on what is not modelled.
+ *   <li>{@code take(op)} runs an operation. It waits if a lock is held, and cannot run if the operation is rejected
+ *       for another reason.
+ *   <li>{@code attempt(op)} runs an operation if it is allowed, and otherwise does nothing.
+ *   <li>{@code DONE} does nothing.
+ *   <li>{@code NEVER} cannot run.
+ *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
+ *   <li>{@code forEach(m -> items, item -> plan)} runs one plan for each item in turn.
+ *   <li>{@code repeatWhile(test, a)} runs {@code a} for as long as the test holds.
+ *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
+ *   <li>{@code when(test, a, b)} runs {@code a} if the test holds, and otherwise {@code b}, if there is a
+ *       {@code b}.
+ *   <li>{@code first(a, b)} runs {@code a} if it can run, and otherwise {@code b}. So {@code first(a, DONE)} means
+ *       "a, if possible".
+ *   <li>{@code either(a, b)} explores both {@code a} and {@code b}, since Linux may do either.
+ *   <li>{@code prefer(a, b)} runs {@code a} if it can run, and otherwise {@code b}, as Linux usually does. A check
+ *       that allows every kernel policy explores both. So {@code prefer(DONE, a)} means "a is allowed, but unusual".
+ *   <li>{@code usuallyIf(test, a)} runs {@code a} if the test holds and {@code a} can run. A check that allows
+ *       every kernel policy explores both running {@code a} and leaving it out.
+ *   <li>{@code byRelease(a, b)} runs {@code a} for Linux 6.12, and {@code b} for Linux 7.3.
+ *   <li>{@code orFailing(a, b)} runs {@code a}. If the test injects allocation failures, it also explores
+ *       {@code b}, the failing case.
+ *   <li>{@code returns(result)} ends the call with that result.
+ *   <li>{@code meets(limit)} records that the model is known to differ from Linux here, and goes on.
+ *   <li>{@code lacks(feature)} ends the call as unsupported by the model.
  * </ul>
  *
  * <p>The model has no LRU lists. Where their order decides in Linux, a plan offers each possibility. The "executor" is
  * the program that makes a test's calls on a real kernel. Its own pages are in the same cgroup as the test's.
+ *
+ * <p>The methods of {@link Allocation} pick a free page frame or swap slot, and take the operation that their lambda
+ * makes for it. An {@link Rmap} finds the PTEs that map a folio. A folio is <em>lazyfree</em> after {@code MADV_FREE},
+ * and {@code cached()} if it is in the swap cache. {@code busy} is false in all operations here: no other task holds a
+ * passing reference to the folio.
  */
 public final class ReclaimPlans {
     /** The most pages that the executor itself has in the cgroup. */
@@ -90,8 +112,9 @@ public final class ReclaimPlans {
      * A write to the cgroup's {@code memory.reclaim}. The plan makes three passes over all folios, since a folio may
      * need three visits: the first ends its lazyfree state, the second writes it, and the third frees it.
      *
-     * <p>A call is "short" if the executor's own pages may use up its amount or its time. Each mapped folio is then
-     * "doubtful": reclaim may end before it comes to that folio.
+     * <p>Reclaim may spend the requested amount or time on the executor's own pages, and end before it comes to a
+     * mapped folio of the test. Such a folio is called <em>doubtful</em>, and the plan explores both reclaiming and
+     * keeping it.
      *
      * @param pages the amount to reclaim
      * @param microseconds for how much longer the call may try
@@ -100,19 +123,21 @@ public final class ReclaimPlans {
         int executorPages = sizes.smaller() ? EXECUTOR_PAGES_IN_FOLIOS : EXECUTOR_PAGES;
         return given(start -> {
             int pagesInUse = start.folios().sum(folio -> folio.lock() == FolioLock.OFFLINE ? 0 : folio.pages());
-            boolean isShort = pages < pagesInUse + executorPages || microseconds < THOROUGH_MICROSECONDS;
+            boolean mayEndEarly = pages < pagesInUse + executorPages || microseconds < THOROUGH_MICROSECONDS;
             List<Pfn> doubtful = start.folios().keys().stream()
-                    .filter(folio -> isShort && start.mappingsOfFolio(folio) > 0)
+                    .filter(folio -> mayEndEarly && start.mappingsOfFolio(folio) > 0)
                     .toList();
             boolean tooManyDoubtful = doubtful.size() > MOST_DOUBTFUL_FOLIOS;
             // With too many doubtful folios, reclaim them all, and note below that Linux may differ.
             Plan pass = passOverAllFolios(tooManyDoubtful ? List.of() : doubtful);
             Plan needsLruOrder = lacks("the order of the LRU lists, for a reclaim of only some pages");
             return sequence(
+                    // If only some of the test's pages are to be reclaimed, the model cannot tell which.
                     usuallyIf(m -> pagesInUse > pages, needsLruOrder),
                     tooManyDoubtful ? meets(PlanLimit.SHORT_RECLAIM) : DONE,
-                    forEach(m -> m.folios().keys(), folio -> shrinkDeferredSplit(folio, isShort)),
-                    first(takeLastSlot(), DONE),
+                    // Split the partly mapped folios, and give away the last free slot, before the three passes.
+                    forEach(m -> m.folios().keys(), folio -> shrinkDeferredSplit(folio, mayEndEarly)),
+                    first(giveLastSlotToAnyFolio(), DONE),
                     pass,
                     forEach(m -> m.folios().keys(), ReclaimPlans::shrinkPartlyDiscarded),
                     pass,
@@ -140,8 +165,11 @@ public final class ReclaimPlans {
                 && m.mappings(folio) > 0;
     }
 
-    /** If only one slot is free, the order of the LRU lists decides which folio gets it. */
-    private static Plan takeLastSlot() {
+    /**
+     * Handles a swap device that has just one slot, which is still free. In Linux, the order of the LRU lists decides
+     * which folio gets the slot. Does nothing for any other device.
+     */
+    private static Plan giveLastSlotToAnyFolio() {
         return given(m -> {
             if (!Allocation.hasOneSlot(m) || m.anySlotInUse(SwapDeviceId.FIRST)) {
                 return DONE;
@@ -160,7 +188,8 @@ public final class ReclaimPlans {
      */
     private static Plan shrinkPartlyDiscarded(Pfn folio) {
         return when(
-                m -> !m.free(folio) && !m.folio(folio).cached(), shrinkDeferredSplit(folio, /* mayEndBefore= */ true));
+                // The folio is still allocated, and the first pass has not moved it to the swap cache.
+                m -> !m.free(folio) && !m.folio(folio).cached(), shrinkDeferredSplit(folio, /* mayEndEarly= */ true));
     }
 
     /**
@@ -168,11 +197,12 @@ public final class ReclaimPlans {
      * early, if it is in the swap cache (Linux may not have queued it), or if it is lazyfree (reclaim may come to it
      * first).
      */
-    private static Plan shrinkDeferredSplit(Pfn folio, boolean mayEndBefore) {
+    private static Plan shrinkDeferredSplit(Pfn folio, boolean mayEndEarly) {
         Predicate<Machine> isPartlyMapped = m -> Rmap.of(m, folio).isPartlyMapped(m);
         Predicate<Machine> mayStayWhole =
-                m -> mayEndBefore || m.folio(folio).cached() || m.folio(folio).lazyFree();
+                m -> mayEndEarly || m.folio(folio).cached() || m.folio(folio).lazyFree();
         Plan split = usuallyIf(isPartlyMapped, MigrationPlans.split(folio, /* order= */ 0));
+        // Where the folio may stay whole, explore both the split and no split.
         return when(isPartlyMapped.and(mayStayWhole), either(split, DONE), split);
     }
 
@@ -205,8 +235,10 @@ public final class ReclaimPlans {
         // The pages are listed from m, the state before the split, in which they still form one folio.
         Plan reclaimEachPage = forEach(afterSplit -> m.pagesOf(folio), page -> first(reclaim(page), DONE));
         Plan inPieces = sequence(MigrationPlans.split(folio, /* order= */ 0), reclaimEachPage);
+        // A folio that is queued for a deferred split is usually split first, but may also be swapped out whole.
         Plan wholeUnlessQueued = rmap.isQueuedForSplit(m) ? prefer(inPieces, whole) : whole;
-        // A plan in its raw form, because only "choosing" knows the kind of swap device.
+        // This lambda is itself a plan. It is written without combinators to get at "choosing", which describes the
+        // kernel under test, and knows whether its swap device takes large folios.
         return (now, choosing) -> {
             Plan chosen = choosing.swapsLargeFolios() ? wholeUnlessQueued : inPieces;
             return chosen.next(now, choosing);
@@ -219,6 +251,7 @@ public final class ReclaimPlans {
         boolean stays = isDirty || m.pinsOfFolio(folio) > 0;
         // A PMD mapping that cannot be discarded as a whole is split, and its PTEs are tried.
         Plan splitPmds = stays ? prefer(MigrationPlans.splitPmds(rmap), DONE) : DONE;
+        // After the attempt to discard, the visit usually ends. A kernel may also go on to swap the folio out.
         Plan discard = sequence(splitPmds, discard(rmap), prefer(DONE, swapOut));
         // If the folio is clean but pinned, Linux 7.3 does nothing, and the folio stays lazyfree.
         return stays && !isDirty ? byRelease(discard, DONE) : discard;
@@ -229,10 +262,13 @@ public final class ReclaimPlans {
      * that were cleared before it are gone.
      */
     private static Plan discard(Rmap rmap) {
+        // Visit each address that maps the folio, up to the first address at which Linux gives up.
         return rmap.walkUntil(rmap::stopsDiscard, (mm, va) -> {
             Plan single = take(new LazyFree.Discard(mm, va, /* busy= */ false));
             Plan wholeFolio = take(new Batch.Discard(mm, va, /* busy= */ false));
+            // Try the first dirty PTE of the batch before its clean PTEs, so that a dirty batch stays mapped.
             Plan batch = given(m -> take(new LazyFree.Discard(mm, firstDirtyInBatch(m, mm, va), /* busy= */ false)));
+            // Linux 6.12 goes PTE by PTE where it can. Linux 7.3 tries the whole folio first, and then one batch.
             return byRelease(first(single, wholeFolio, DONE), first(wholeFolio, batch, DONE));
         });
     }
@@ -272,8 +308,10 @@ public final class ReclaimPlans {
         Plan addToSwap =
                 given(m -> Allocation.slots(order, rmap.firstAddress(m), slot -> new Reclaim.AddToSwap(folio, slot)));
         return sequence(
+                // A folio that has its slots already is only isolated. Any other folio gets slots.
                 first(take(new Reclaim.Isolate(folio)), addToSwap),
                 MigrationPlans.splitPmds(rmap),
+                // The model is known to differ from Linux for a KSM page with several mappings.
                 when(m -> m.folio(folio).ksm() && m.mappings(folio) > 1, meets(PlanLimit.KSM_PAGE_IN_SWAP)),
                 rmap.walkUntilLocked(ReclaimPlans::unmapToSwap),
                 writeAndFree(folio));
@@ -283,11 +321,13 @@ public final class ReclaimPlans {
     private static Plan unmapToSwap(MmId mm, Va va) {
         Plan firstFails = take(new Reclaim.Unmap(mm, va, Op.Alloc.FAILS, Op.Alloc.OK));
         Plan secondFails = take(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.FAILS));
+        // Normally both allocations succeed. With injected failures, explore the failure of each.
         return orFailing(attempt(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.OK)), either(firstFails, secondFails));
     }
 
     /** Unmaps a shmem page. The page is then dropped, moved to the swap cache and written, or put back. */
     private static Plan swapOutShmem(Pfn folio, Rmap rmap) {
+        // Allocate a slot and move the page to the swap cache. The second plan is the same with a failed allocation.
         Plan toSwapCache = orFailing(
                 Allocation.slots(/* order= */ 0, slot -> new Pageout.Writepage(folio, slot, Op.Alloc.OK)),
                 Allocation.slots(/* order= */ 0, slot -> new Pageout.Writepage(folio, slot, Op.Alloc.FAILS)));
@@ -310,8 +350,10 @@ public final class ReclaimPlans {
                 take(new Reclaim.EndWriteback(folio)),
                 usuallyIf(m -> isZeroFilled(m, folio), take(new Reclaim.Isolate(folio))));
         return sequence(
+                // Start the write, which saves the tags, and then let the I/O end if there is any.
                 orFailing(attempt(new Reclaim.Writeback(folio, Op.Alloc.OK)), given(m -> failToSaveTags(m, folio))),
                 first(endOfIo, DONE),
+                // Free the folio if that is possible now. Otherwise put it back.
                 prefer(take(new Reclaim.Drop(folio, /* busy= */ false)), attempt(new Reclaim.Putback(folio))));
     }
 
@@ -334,7 +376,11 @@ public final class ReclaimPlans {
                 take(new Swapon()));
     }
 
-    /** The next step of {@code try_to_unuse}: shmem, then each process, then what is left in the swap cache. */
+    /**
+     * The next step of {@code try_to_unuse}. The method lists the candidate steps in Linux's order: shmem, then each
+     * process, then what is left in the swap cache. The first step that can run is taken. For a swap entry, that step
+     * maps the page again ({@code Unuse}), or else reads the page from swap so that a later step can map it.
+     */
     private static Plan unuseNext(Machine m) {
         List<Plan> steps = new ArrayList<>();
         for (Offset offset : m.file().entries().keys()) {

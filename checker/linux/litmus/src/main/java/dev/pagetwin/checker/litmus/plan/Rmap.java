@@ -22,6 +22,18 @@ import java.util.function.BiPredicate;
  * builds {@link Plan}s that visit them. The record holds only a range of PFNs, so it still covers the same pages
  * after the folio has been split.
  *
+ * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
+ * state. This file builds plans with these combinators of {@link Plans}:
+ *
+ * <ul>
+ *   <li>{@code DONE} does nothing.
+ *   <li>{@code forEach(m -> items, item -> plan)} runs one plan for each item in turn.
+ *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
+ *   <li>{@code first(a, b)} runs {@code a} if it can run, and otherwise {@code b}.
+ *   <li>{@code byRelease(a, b)} runs {@code a} for Linux 6.12, and {@code b} for Linux 7.3.
+ *   <li>{@code hiddenChoice(key, plans)} explores the plans among which Linux picks by state that the model lacks.
+ * </ul>
+ *
  * @param head the folio's first PFN
  * @param pages the number of its pages
  */
@@ -67,30 +79,35 @@ record Rmap(Pfn head, int pages) {
     }
 
     /**
-     * Runs one of two plans, depending on whether the kernel considers the folio shared. Linux 6.12 only estimates that
-     * from the first page.
+     * Runs one of two plans, depending on whether the kernel considers the folio shared. Linux 7.3 goes by
+     * {@link #isShared}. Linux 6.12 only estimates: the folio seems shared if it has more mappings than pages, or if
+     * its first page has several mappings.
      */
     Plan ifSeemsShared(Plan shared, Plan exclusive) {
         return given(m -> {
             Plan older = addresses(m).size() > pages || m.mappings(head) > 1 ? shared : exclusive;
             Plan recent = isShared(m) ? shared : exclusive;
+            // If both releases agree, there is no choice to explore.
             return older == recent ? recent : Plans.byRelease(older, recent);
         });
     }
 
+    /** Whether some pages of the folio are mapped and others are not. */
     boolean isPartlyMapped(Machine m) {
         return m.mappingsOfFolio(head) > 0 && m.pagesOf(head).stream().anyMatch(page -> m.mappings(page) == 0);
     }
 
     /**
-     * Whether Linux has marked the folio as partly mapped, which queues it for a deferred split. A PTE-mapped folio on
-     * node 1 has that mark too, even if it is fully mapped. The reason is that only migration brings a folio to node 1.
-     * Migration unmaps the folio PTE by PTE, which sets the mark, and the new folio inherits it.
+     * Whether Linux has marked the folio as partly mapped, which queues it for a deferred split.
+     *
+     * <p>A fully mapped folio has that mark too if it is on NUMA node 1 and is mapped by PTEs. In a litmus test, only
+     * migration brings a folio to node 1. Migration unmaps the old folio PTE by PTE, which sets the mark, and the new
+     * folio inherits the mark.
      */
     boolean isQueuedForSplit(Machine m) {
-        boolean wasUnmappedByPtes = Allocation.nodeOf(m, head) != 0
+        boolean wasMigratedPteByPte = Allocation.nodeOf(m, head) != 0
                 && addresses(m).stream().noneMatch(address -> m.mm(address.mm()).pmdMapped(address.va()));
-        return isPartlyMapped(m) || wasUnmappedByPtes;
+        return isPartlyMapped(m) || wasMigratedPteByPte;
     }
 
     /** Whether locked VMAs map all of the folio. A large folio that lies only partly in one is not mlocked. */
@@ -103,7 +120,10 @@ record Rmap(Pfn head, int pages) {
         return vma != null && vma.locked();
     }
 
-    /** Whether reclaim, while it discards a lazyfree folio, gives up when it reaches this address. */
+    /**
+     * Whether reclaim gives up at this address while it discards a lazyfree ({@code MADV_FREE}) folio. Reclaim gives up
+     * if the data is still needed, because it is dirty, mlocked or pinned, or if the address has no present PTE.
+     */
     boolean stopsDiscard(Machine m, Address address) {
         Pte.Present pte = m.mm(address.mm()).present(address.va());
         return pte == null
@@ -141,13 +161,14 @@ record Rmap(Pfn head, int pages) {
             if (addresses.stream().noneMatch(address -> ends.test(m, address))) {
                 return visit(addresses, plan);
             }
+            // Each element of order.walks() lists the addresses that one possible walk visits.
             WalkOrder order = WalkOrder.of(m, addresses, address -> ends.test(m, address));
             boolean isLarge = pages > 1;
             List<Plan> walks = order.walks(isLarge).stream()
                     .map(walk -> visit(walk, plan))
                     .toList();
-            // Linux picks the order by state that the model lacks. The key makes folios in the same VMAs share one
-            // pick.
+            // The order depends on kernel state that the model lacks, so each possible walk is explored. Within one
+            // call, choices with equal keys come out the same. So folios in the same VMAs are walked in the same order.
             return hiddenChoice(List.of(order.vmas(), isLarge), walks);
         });
     }

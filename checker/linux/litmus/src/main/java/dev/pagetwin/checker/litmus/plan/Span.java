@@ -28,6 +28,19 @@ import java.util.function.Predicate;
  * A range of virtual pages in one process. Its methods build a {@link Plan} that runs over the range: page by page,
  * folio by folio, or in parts between holes, as the system calls do.
  *
+ * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
+ * state. This file builds plans with these combinators of {@link Plans}:
+ *
+ * <ul>
+ *   <li>{@code DONE} does nothing.
+ *   <li>{@code WAIT} waits for another task.
+ *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
+ *   <li>{@code forEach(m -> items, item -> plan)} runs one plan for each item in turn.
+ *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
+ *   <li>{@code show(kind, value)} adds a value to the outcome of the call.
+ *   <li>{@code returns(result)} ends the call with that result.
+ * </ul>
+ *
  * @param va the first page
  * @param len the number of pages
  */

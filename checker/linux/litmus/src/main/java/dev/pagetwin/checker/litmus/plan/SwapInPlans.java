@@ -48,18 +48,33 @@ import java.util.function.Function;
  *   <li>Map the page, and perhaps free its slot.
  * </ol>
  *
- * <p>A plan lists the operations of the specification that Linux takes for a call. It is built from the combinators of
- * {@link Plans}, in which {@code m} is the model's current state:
+ * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
+ * state. This file builds plans with these combinators of {@link Plans}:
  *
  * <ul>
- *   <li>{@code take} runs an operation, and {@code attempt} does so only if its guard allows it.
- *   <li>{@code given} builds a plan from the state at that point.
- *   <li>{@code first} runs the first plan that can run, and {@code either} explores all of them.
- *   <li>{@code prefer} and {@code usuallyIf} follow Linux's usual policy, though another choice would be legal.
- *   <li>{@code byRelease} has one plan for Linux 6.12 and one for 7.3.
- *   <li>{@code orFailing} adds what happens if an allocation is made to fail.
- *   <li>{@code meets} notes a known difference from Linux, and {@code lacks} gives up on what is not modelled.
+ *   <li>{@code take(op)} runs an operation. It waits if a lock is held, and cannot run if the operation is rejected
+ *       for another reason.
+ *   <li>{@code attempt(op)} runs an operation if it is allowed, and otherwise does nothing.
+ *   <li>{@code DONE} does nothing.
+ *   <li>{@code NEVER} cannot run.
+ *   <li>{@code WAIT} waits for another task.
+ *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
+ *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
+ *   <li>{@code when(test, a, b)} runs {@code a} if the test holds, and otherwise {@code b}, if there is a
+ *       {@code b}.
+ *   <li>{@code first(a, b)} runs {@code a} if it can run, and otherwise {@code b}.
+ *   <li>{@code either(a, b)} explores both {@code a} and {@code b}, since Linux may do either.
+ *   <li>{@code prefer(a, b)} runs {@code a} if it can run, and otherwise {@code b}, as Linux usually does. A check
+ *       that allows every kernel policy explores both. So {@code prefer(DONE, a)} means "a is allowed, but unusual".
+ *   <li>{@code byRelease(a, b)} runs {@code a} for Linux 6.12, and {@code b} for Linux 7.3.
+ *   <li>{@code orFailing(a, b)} runs {@code a}. If the test injects allocation failures, it also explores
+ *       {@code b}, the failing case.
+ *   <li>{@code meets(limit)} records that the model is known to differ from Linux here, and goes on.
  * </ul>
+ *
+ * <p>{@link Allocation} picks a free page frame, and takes the operation that the lambda makes for that frame. A page
+ * is <em>exclusive</em> if it has {@code PG_anon_exclusive}, and a folio is {@code cached()} if it is in the swap
+ * cache.
  *
  * @param write whether the access is a write
  * @param sizes the folio sizes that the read may allocate
@@ -67,15 +82,17 @@ import java.util.function.Function;
  */
 record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMemory) {
     /**
-     * The most ranges for which both a large and a small read are offered: see {@link #readLargeOrSmall}. Each doubles
-     * the number of outcomes.
+     * Limits how often {@link #readLargeOrSmall} explores both a large and a small read, since each time doubles the
+     * number of outcomes. The process may have enough small pages in swap to fill this many large folios.
      */
     private static final int MOST_DOUBTFUL_RANGES = 3;
 
     /** A fault on an anonymous page ({@code do_swap_page}). */
     Plan anonymous() {
         Function<SlotId, Plan> read = slot -> given(m -> readLargeOrSmall(m, slot));
-        return sequence(take(new SwapIn.Lookup(mm, va)), given(m -> readAndThen(read, mapAfterRead(m))));
+        // The plans for the read and the mapping depend on what the lookup has found, so they are built after it.
+        Plan readAndMap = given(afterLookup -> readAndThen(read, mapAfterRead(afterLookup)));
+        return sequence(take(new SwapIn.Lookup(mm, va)), readAndMap);
     }
 
     /** {@code shmem_swapin_folio}, which leaves the page in the page cache. */
@@ -103,11 +120,15 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
                 return WAIT; // another task is reading this slot
             }
             Plan readThenEnd = sequence(read.apply(fault.slot()), finish);
+            // Retry can run only if another task has handled the fault meanwhile. Otherwise read the page.
             return first(take(new SwapIn.Retry(mm)), orFailing(readThenEnd, failure));
         });
     }
 
-    /** Reads one page. A read through the swap cache is followed by readahead. */
+    /**
+     * Reads one page. With {@code bypass}, the read bypasses the swap cache. A read through the swap cache is followed
+     * by readahead.
+     */
     private Plan readPage(SlotId slot, boolean bypass) {
         return sequence(
                 Allocation.forSwapRead(slot, /* order= */ 0, page -> new SwapIn.Read(mm, page, bypass)),
@@ -116,6 +137,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
 
     /** Reads the largest folio whose swap entries are consecutive. Only a synchronous device allows that. */
     private Plan readLarge(SlotId slot, boolean bypass) {
+        // largest() tries the plan for each enabled folio order, from the largest down, until one can run.
         return sizes.largest(order -> when(
                 m -> isSynchronousDevice(m) && hasConsecutiveEntries(m, order),
                 Allocation.forSwapRead(slot, order, page -> new LargeSwapIn.Read(mm, page, order, bypass)),
@@ -126,10 +148,12 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
      * Chooses between reading a large folio and a single page.
      *
      * <p>Pages that were swapped out singly come back as a large folio if they happen to have consecutive, aligned
-     * slots. Linux may have given them other slots than the model, so the model cannot tell. It then offers both reads,
-     * unless that would give too many outcomes. In that case it notes that it may differ from Linux.
+     * slots. The model does not know which slots Linux has given them. So the plan explores both reads. If that would
+     * give too many outcomes, or if the model's own slots allow no large read, the plan records that it may differ from
+     * Linux.
      */
     private Plan readLargeOrSmall(Machine m, SlotId slot) {
+        // Each kind of read bypasses the swap cache if it can.
         Plan small = prefer(readPage(slot, /* bypass= */ true), readPage(slot, /* bypass= */ false));
         Plan large = prefer(readLarge(slot, /* bypass= */ true), readLarge(slot, /* bypass= */ false));
         // The order of the smallest large folio that is enabled.
@@ -156,6 +180,8 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
      */
     private boolean isRangeOfSmallPages(Machine m, int order) {
         Va start = FolioSizes.alignDown(va, order);
+        // No large read is possible without large folios, at the size of a PMD, from an asynchronous device, or past
+        // the end of the address space.
         if (sizes.order() == 0
                 || order == Bounds.MAX_ORDER
                 || !isSynchronousDevice(m)
@@ -203,6 +229,8 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
      * @param afterLookup the state in which the fault has looked into the swap cache
      */
     private Plan mapAfterRead(Machine afterLookup) {
+        // There are two orders. "freeSlotFirst" frees the slot and then sets the PTE. "setPteFirst" maps the page or
+        // the folio while it still has its slot. Both map the page writable where they can.
         Plan mapWritable = take(new WritableSwapIn(mm, /* large= */ false));
         Plan freeSlotFirst =
                 sequence(take(new SwapInFree.Slot(mm)), prefer(mapWritable, take(new SwapInFree.SetPte(mm))));
@@ -213,13 +241,15 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         boolean wasCached = afterLookup.call(mm, SwappingIn.class).page() != null;
         Plan setPteFirst =
                 when(m -> wasCached && largeMapWouldFail(m), prefer(mapPage, mapFolio), prefer(mapFolio, mapPage));
+        // For Linux 6.12 only, record that the kernel may make the page exclusive where the model does not.
         Plan noteDifferenceFromLinux =
                 when(this::isSoleMapperButNotExclusive, byRelease(meets(PlanLimit.SWAP_IN_TAKEOVER), DONE));
         if (!write) {
-            return sequence(
-                    prefer(setPteFirst, freeSlotFirst), given(m -> freeSlot(afterLookup, m)), noteDifferenceFromLinux);
+            Plan freeSlotAfterwards = given(afterMap -> freeSlot(afterLookup, afterMap));
+            return sequence(prefer(setPteFirst, freeSlotFirst), freeSlotAfterwards, noteDifferenceFromLinux);
         }
-        // A write fault also makes the PTEs that it has installed dirty.
+        // A write fault maps the page, makes the PTEs that it has installed dirty, and frees the slot if that is still
+        // to do. "before" is the state before the page is mapped.
         return given(before -> sequence(
                 prefer(freeSlotFirst, setPteFirst),
                 given(m -> FaultPlans.dirty(mm, FaultPlans.newCleanPtes(mm, before, m))),
@@ -241,9 +271,11 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
                     || !m.mm(mm).vmas().at(va).locked()) {
                 return DONE;
             }
+            // "busy" stands for the reference that the queue holds.
             Plan copy = sequence(
                     Allocation.page(page -> new Cow.Copy(mm, va, page, /* busy= */ true), outOfMemory),
                     attempt(new Cow.Map(mm)));
+            // Linux 6.12 never copies here. Linux 7.3 may or may not.
             return byRelease(DONE, either(DONE, copy));
         });
     }
@@ -251,6 +283,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
     /** Whether the operation that maps the whole large folio is allowed now, but would end without mapping it. */
     private boolean largeMapWouldFail(Machine m) {
         Op map = new LargeSwapIn.Map(mm);
+        // guard() returns the reason why an operation cannot run, or null. step() only previews the operation.
         return map.guard(m) == null && !map.step(m).result().equals(Result.OK);
     }
 
@@ -274,6 +307,8 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
     /**
      * Frees the slot of the page that was just mapped, where {@code should_try_to_free_swap} would: in a locked VMA, or
      * if swap is full. See {@link #freeSlotOfUnlocked} for the other cases.
+     *
+     * @param before the state before the page was mapped
      */
     private Plan freeSlot(Machine before, Machine m) {
         Pte.Present pte = m.mm(mm).present(va);
@@ -283,6 +318,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         }
         Rmap rmap = Rmap.of(m, pte.page());
         Plan free = take(new FreeSwap(rmap.head()));
+        // A device with just one slot is full, since this page has that slot.
         boolean isSwapFull = Allocation.hasOneSlot(m);
         if (m.mm(mm).vmas().at(va).locked() || isSwapFull) {
             return prefer(free, DONE);
@@ -302,6 +338,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
             // Linux 6.12 goes by the folio's reference count, so other PTEs of a large folio make it keep the slot.
             return before.mappingsOfFolio(rmap.head()) > 0 ? byRelease(DONE, free) : prefer(free, DONE);
         }
+        // Otherwise the slot is usually kept, except by Linux 7.3 on a synchronous device.
         return isSynchronousDevice(m) ? byRelease(DONE, free) : prefer(DONE, free);
     }
 }
