@@ -6,8 +6,19 @@ import dev.pagetwin.spec.id.Prot;
 import org.apiguardian.api.API;
 
 /**
- * Encodes and decodes PTEs. A PTE is a {@code long}, laid out as an arm64 stage 1 page descriptor. The encoding is
- * canonical, so PTEs can be compared with {@code ==}.
+ * Encodes and decodes PTEs. A PTE is a {@code long}, laid out as an arm64 stage 1 page descriptor. A method that
+ * "changes" a PTE returns the new value.
+ *
+ * <p><b>Mapped and present.</b> A PTE is <em>mapped</em> if it refers to a page in memory, even with PROT_NONE. Linux
+ * calls that present. Here, <em>present</em> is narrower, and excludes the shared zero page. A PTE is <em>valid</em> if
+ * hardware may use it, which means mapped and not PROT_NONE.
+ *
+ * <p><b>Dirty.</b> A PTE has two dirty states. Software sets the DIRTY bit. Hardware instead clears RDONLY, on the
+ * first write through a writable PTE, which is a PTE with DBM (dirty bit modifier). So a writable PTE has RDONLY for as
+ * long as it is clean. {@link #canonical} makes the two states agree, so that PTEs can be compared with {@code ==}.
+ *
+ * <p><b>Other terms.</b> A <em>contpte block</em> is an aligned group of PTEs that share one TLB entry. A page is
+ * <em>exclusive</em> if only one process has it ({@code PageAnonExclusive}). Tags are MTE's memory tags.
  *
  * <table>
  *   <caption>A present PTE</caption>
@@ -76,6 +87,7 @@ public final class PteCodec {
     private static final long NOT_GLOBAL = 1L << 11;
     private static final int PFN_SHIFT = 12;
     private static final long PFN_MASK = (1L << 36) - 1;
+    private static final long PFN_FIELD = PFN_MASK << PFN_SHIFT;
     private static final long DBM = 1L << 51;
     private static final long CONT = 1L << 52;
     private static final long NO_EXEC = 3L << 53;
@@ -93,7 +105,7 @@ public final class PteCodec {
             | ATTR_MASK
             | USER
             | RDONLY
-            | PFN_MASK << PFN_SHIFT
+            | PFN_FIELD
             | DBM
             | CONT
             | DIRTY
@@ -106,6 +118,9 @@ public final class PteCodec {
     private static final long SWAP_EXCLUSIVE = 1L << 2;
     private static final int OFFSET_SHIFT = 8;
     private static final long OFFSET_MASK = (1L << 50) - 1;
+    /**
+     * The swap header takes the first page of a device. Stored offsets count that page, and the methods here do not.
+     */
     private static final int HEADER_PAGES = 1;
     private static final long MIGRATION_DIRTY = 1L << 45;
 
@@ -120,7 +135,8 @@ public final class PteCodec {
      * @param dirty whether it is dirty
      */
     public static long present(@PfnNo int pfn, Prot prot, boolean tagged, boolean dirty) {
-        long word = EVERY_PRESENT | (long) pfn << PFN_SHIFT | (tagged ? ATTR_NORMAL_TAGGED : 0) | (dirty ? DIRTY : 0);
+        long pfnBits = (long) pfn << PFN_SHIFT;
+        long word = EVERY_PRESENT | pfnBits | (tagged ? ATTR_NORMAL_TAGGED : 0) | (dirty ? DIRTY : 0);
         if (prot == Prot.NONE) {
             return word | PROT_NONE | RDONLY;
         }
@@ -143,12 +159,12 @@ public final class PteCodec {
 
     /** {@code pte_pfn}. The PTE must be present. */
     public static @PfnNo int pfn(long pte) {
-        return Ids.pfn((int) (pte >>> PFN_SHIFT & PFN_MASK));
+        return Ids.pfn((int) ((pte >>> PFN_SHIFT) & PFN_MASK));
     }
 
     /** Replaces the PFN of a present PTE. */
     public static long withPfn(long pte, @PfnNo int pfn) {
-        return (pte & ~(PFN_MASK << PFN_SHIFT)) | (long) pfn << PFN_SHIFT;
+        return (pte & ~PFN_FIELD) | ((long) pfn << PFN_SHIFT);
     }
 
     /** The protection of a present PTE. */
@@ -156,9 +172,15 @@ public final class PteCodec {
         if ((pte & VALID) == 0) {
             return Prot.NONE;
         }
-        return (pte & DBM) == 0 ? Prot.RO : Prot.RW;
+        return isWritable(pte) ? Prot.RW : Prot.RO;
     }
 
+    /** Whether software allows writes. The PTE may still have RDONLY, because it is clean. */
+    private static boolean isWritable(long pte) {
+        return (pte & DBM) != 0;
+    }
+
+    /** Whether the PTE has the memory attribute that turns on tag checks. */
     public static boolean isTagged(long pte) {
         return (pte & ATTR_MASK) == ATTR_NORMAL_TAGGED;
     }
@@ -177,8 +199,9 @@ public final class PteCodec {
 
     /** {@code pte_mkdirty}. Leaves the access flag unchanged, and clears {@code PTE_CONT}. */
     public static long mkDirty(long pte) {
-        long hardwareWritable = (pte & DBM) == 0 ? pte : pte & ~RDONLY;
-        return (hardwareWritable | DIRTY) & ~CONT;
+        // A writable PTE becomes dirty for hardware too.
+        long hardwareState = isWritable(pte) ? pte & ~RDONLY : pte;
+        return (hardwareState | DIRTY) & ~CONT;
     }
 
     /** {@code pte_mkclean}. */
@@ -187,22 +210,27 @@ public final class PteCodec {
             return pte;
         }
         // Build a clean PTE from scratch, and copy over the bits that present() does not set.
-        long kept = pte & (CONT | FAULT_ON_ACCESS);
-        return kept | withAccessFlagOf(present(pfn(pte), prot(pte), isTagged(pte), /* dirty= */ false), pte);
+        long rebuilt = present(pfn(pte), prot(pte), isTagged(pte), /* dirty= */ false);
+        return withAccessFlagOf(rebuilt, pte) | (pte & (CONT | FAULT_ON_ACCESS));
     }
 
     /** {@code pte_wrprotect}. Preserves dirty and young, and clears {@code PTE_CONT}. */
     public static long wrprotect(long pte) {
         // Setting RDONLY erases the hardware dirty state, so that state moves to the software bit.
-        long readOnly = (pte & DBM) == 0 ? pte : (pte & ~DBM) | RDONLY | (isDirty(pte) ? DIRTY : 0);
+        long softwareDirty = isDirty(pte) ? DIRTY : 0;
+        long readOnly = isWritable(pte) ? (pte & ~DBM) | RDONLY | softwareDirty : pte;
         return readOnly & ~CONT;
     }
 
     // ---- fault-on-access PTEs
 
-    /** {@code PAGE_FAULT_ON_ACCESS}: makes the PTE {@code PROT_NONE} until its page has tag storage. */
+    /**
+     * {@code PAGE_FAULT_ON_ACCESS}: makes the PTE {@code PROT_NONE}, and marks it as <em>waiting</em>. On some machines
+     * the kernel must reserve memory for a page's tags. The PTE waits for that, and an access meanwhile faults.
+     */
     public static long waiting(long pte) {
-        return FAULT_ON_ACCESS | withAccessFlagOf(present(pfn(pte), Prot.NONE, isTagged(pte), isDirty(pte)), pte);
+        long inaccessible = present(pfn(pte), Prot.NONE, isTagged(pte), isDirty(pte));
+        return FAULT_ON_ACCESS | withAccessFlagOf(inaccessible, pte);
     }
 
     /** {@code fault_on_access_pte}. */
@@ -237,9 +265,9 @@ public final class PteCodec {
         return withDirty | (other & AF);
     }
 
-    /** The PTE with its access flag copied from another PTE. */
-    private static long withAccessFlagOf(long pte, long other) {
-        return isYoung(other) ? pte : mkOld(pte);
+    /** Makes {@code youngPte}, as {@link #present} builds it, old if {@code other} is old. */
+    private static long withAccessFlagOf(long youngPte, long other) {
+        return isYoung(other) ? youngPte : mkOld(youngPte);
     }
 
     /** {@code pte_valid}. */
@@ -259,7 +287,7 @@ public final class PteCodec {
         return pte | CONT;
     }
 
-    /** {@code pte_mknoncont}. Leaves non-present PTEs unchanged, since they reuse the bit. */
+    /** {@code pte_mknoncont}. Leaves a swap or migration entry unchanged, since the bit lies in its offset field. */
     public static long withoutCont(long pte) {
         return isMapped(pte) ? pte & ~CONT : pte;
     }
@@ -269,7 +297,10 @@ public final class PteCodec {
         return pte + ((long) frames << PFN_SHIFT);
     }
 
-    /** The PTE for page number {@code index} of a PMD. The PMD may be present, a migration entry or empty. */
+    /**
+     * The PTE for page number {@code index} of a huge page. {@code pmd} is the huge page's entry, encoded like the PTE
+     * of its first page. It may be present, a migration entry or empty.
+     */
     public static long ofPmd(long pmd, int index) {
         if (isMigration(pmd)) {
             // A migration entry keeps its PFN in the offset field.
@@ -291,7 +322,7 @@ public final class PteCodec {
 
     /** The hardware update of a writable PTE on a write: sets AF and clears RDONLY. */
     public static long hardwareDirty(long pte) {
-        return (pte & DBM) == 0 ? pte : mkYoung(pte) & ~RDONLY;
+        return isWritable(pte) ? mkYoung(pte) & ~RDONLY : pte;
     }
 
     /** Clears the hardware dirty state and keeps the software dirty bit. */
@@ -306,33 +337,36 @@ public final class PteCodec {
 
     /** Normalises the dirty state so that equivalent PTEs are equal. Keeps {@code PTE_CONT}. */
     public static long canonical(long pte) {
-        if (!isPresent(pte) || (pte & DBM) == 0) {
+        if (!isPresent(pte) || !isWritable(pte)) {
             return pte;
         }
         // A writable PTE can be dirty in hardware (RDONLY clear), in software (DIRTY set) or in both. Use both.
         return isDirty(pte) ? (pte | DIRTY) & ~RDONLY : pte | RDONLY;
     }
 
-    // ---- batch comparisons
+    // ---- comparisons for loops that handle a run of similar PTEs at once
 
-    /** The valid, {@code PROT_NONE}, special and contiguous bits, which must match within a batch. */
+    /**
+     * The valid, {@code PROT_NONE}, special and contiguous bits. A loop compares them with those of a run's first PTE,
+     * to find where the run ends.
+     */
     public static long kind(long pte) {
         return pte & (VALID | PROT_NONE | SPECIAL | CONT);
     }
 
-    /** The {@link #kind} bits, plus the bits that control tag access. */
+    /** Like {@link #kind}, plus the bits that {@link #exposesTags} tests. */
     public static long exposure(long pte) {
         return pte & (VALID | PROT_NONE | SPECIAL | CONT | ATTR_MASK | USER);
     }
 
     /** A present PTE with its PFN masked out. */
     public static long withoutPfn(long pte) {
-        return pte & ~(PFN_MASK << PFN_SHIFT);
+        return pte & ~PFN_FIELD;
     }
 
     /** {@code pte} with the PFN of {@code other}. Both must be present. */
     public static long withPfnOf(long pte, long other) {
-        return withoutPfn(pte) | (other & (PFN_MASK << PFN_SHIFT));
+        return withoutPfn(pte) | (other & PFN_FIELD);
     }
 
     /** Whether {@code pte} is a swap entry on the same swap device as {@code swap}. */
@@ -362,8 +396,8 @@ public final class PteCodec {
 
     /** Builds a swap entry from a swap type, an offset in pages and the exclusive bit. */
     public static long swap(int type, int offset, boolean exclusive) {
-        return (long) type << TYPE_SHIFT
-                | (long) (offset + HEADER_PAGES) << OFFSET_SHIFT
+        return ((long) type << TYPE_SHIFT)
+                | ((long) (offset + HEADER_PAGES) << OFFSET_SHIFT)
                 | (exclusive ? SWAP_EXCLUSIVE : 0);
     }
 
@@ -381,19 +415,22 @@ public final class PteCodec {
         return pte & ~SWAP_EXCLUSIVE;
     }
 
-    /** Advances the offset of a non-exclusive swap entry by {@code places}, and optionally marks it exclusive. */
+    /**
+     * The swap entry for the slot that lies {@code places} slots after the slot of {@code pte}. {@code pte} must not be
+     * exclusive, and the result is exclusive if requested.
+     */
     public static long swapAfter(long pte, int places, boolean exclusive) {
         return (pte + ((long) places << OFFSET_SHIFT)) | (exclusive ? SWAP_EXCLUSIVE : 0);
     }
 
     /** The type of a swap or migration entry. */
     public static int swapType(long pte) {
-        return (int) (pte >>> TYPE_SHIFT & TYPE_MASK);
+        return (int) ((pte >>> TYPE_SHIFT) & TYPE_MASK);
     }
 
     /** The offset of a swap entry in pages, not counting the swap header. */
     public static int swapOffset(long pte) {
-        return (int) (pte >>> OFFSET_SHIFT & OFFSET_MASK) - HEADER_PAGES;
+        return (int) ((pte >>> OFFSET_SHIFT) & OFFSET_MASK) - HEADER_PAGES;
     }
 
     // ---- migration entries
@@ -405,7 +442,7 @@ public final class PteCodec {
      * @param dirty whether the PTE that it replaces was dirty
      */
     public static long migration(@PfnNo int pfn, int type, boolean dirty) {
-        return (long) type << TYPE_SHIFT | (long) pfn << OFFSET_SHIFT | (dirty ? MIGRATION_DIRTY : 0);
+        return ((long) type << TYPE_SHIFT) | ((long) pfn << OFFSET_SHIFT) | (dirty ? MIGRATION_DIRTY : 0);
     }
 
     public static boolean isMigration(long pte) {
@@ -414,7 +451,7 @@ public final class PteCodec {
 
     /** The PFN of a migration entry. */
     public static @PfnNo int migrationPfn(long pte) {
-        return Ids.pfn((int) (pte >>> OFFSET_SHIFT & PFN_MASK));
+        return Ids.pfn((int) ((pte >>> OFFSET_SHIFT) & PFN_MASK));
     }
 
     /** Whether a migration entry may be remapped writable. */
@@ -434,6 +471,7 @@ public final class PteCodec {
 
     /** The migration entry, to be remapped read-only. */
     public static long migrationReadOnly(long pte) {
+        // Only an exclusive page can have been writable, and the page stays exclusive.
         int type = migrationWritable(pte) ? MIGRATION_READ_EXCLUSIVE : swapType(pte);
         return migration(migrationPfn(pte), type, migrationDirty(pte));
     }
@@ -443,7 +481,7 @@ public final class PteCodec {
         return migration(migrationPfn(pte), MIGRATION_READ, migrationDirty(pte));
     }
 
-    // ---- representation invariant
+    // ---- self-check
 
     /**
      * Describes why the PTE is malformed, or returns an empty string. A PTE is well formed if decoding and encoding it
@@ -470,9 +508,9 @@ public final class PteCodec {
         }
         // Only a PROT_NONE PTE may have FAULT_ON_ACCESS, and only a valid PTE may have CONT.
         long faultOnAccess = prot(pte) == Prot.NONE ? pte & FAULT_ON_ACCESS : 0;
-        long reencoded =
-                withAccessFlagOf(present(pfn(pte), prot(pte), isTagged(pte), isDirty(pte)), pte) | faultOnAccess;
-        long unfolded = isCont(pte) ? withoutCont(pte) : pte;
-        return unfolded == reencoded ? "" : "a present PTE's bits contradict each other";
+        long rebuilt = present(pfn(pte), prot(pte), isTagged(pte), isDirty(pte));
+        long reencoded = withAccessFlagOf(rebuilt, pte) | faultOnAccess;
+        long withoutLegalCont = isCont(pte) ? withoutCont(pte) : pte;
+        return withoutLegalCont == reencoded ? "" : "a present PTE's bits contradict each other";
     }
 }

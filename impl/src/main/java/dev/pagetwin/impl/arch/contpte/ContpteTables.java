@@ -20,12 +20,23 @@ import java.util.function.BooleanSupplier;
  *
  * <p>Hardware may set the young and dirty bits in any PTE of a folded block, so a read <em>gathers</em> these bits from
  * all PTEs of the block. In this class a <em>word</em> is a raw PTE as it is stored, without gathered bits.
- * {@code flushed} reports a TLB flush to the checker, and {@link PteCodec#advance} returns the PTE for a page that lies
- * a given number of frames further on.
+ *
+ * <p>A PTE is addressed by its address space, {@code mm}, and its virtual page number, {@code va}. These helpers occur
+ * throughout:
+ *
+ * <ul>
+ *   <li>{@code word}, {@code write}, {@code exchange} and {@code update} are inherited, and access one raw PTE. Another
+ *       simulated CPU may set a young or dirty bit just before each such access.
+ *   <li>{@code flushed(mm, va, count)} reports a TLB flush to the checker. The model has no real TLB.
+ *   <li>{@code PteCodec.advance(pte, n)} adds {@code n}, which may be negative, to the PFN in a PTE.
+ *   <li>{@code PteCodec.withFlagsOf(a, b)} adds the young and dirty bits of {@code b} to {@code a}.
+ *   <li>{@code PteCodec.common(pte)} removes young, dirty and {@code PTE_CONT}, leaving what a block has in common.
+ *   <li>{@code PteCodec.canonical(pte)} picks one of the equivalent ways to encode "dirty".
+ * </ul>
  *
  * <p>Each accessor includes the TLB flush that its caller in core mm would do for the requested PTEs. Any wider flush
  * belongs to the contpte layer. The small protected methods exist so that a seeded bug (a deliberate bug that tests the
- * checker) or a variant can override one decision.
+ * checker) or another version of this layer can override one decision.
  */
 public class ContpteTables extends PageTables {
     /**
@@ -35,14 +46,15 @@ public class ContpteTables extends PageTables {
     private static final int MAX_LOCKLESS_RETRIES = 16;
 
     /** {@code CONT_PTES}: the number of PTEs in a block, a power of two. */
-    private final int block;
+    private final int blockSize;
 
     private final Frames frames;
+    /** The architecture's hooks, which must see each PTE that folding or unfolding writes. */
     private final ArchHooks arch;
 
     public ContpteTables(Geometry geometry, Frames frames, ArchHooks arch) {
         super(geometry);
-        this.block = geometry.cont();
+        this.blockSize = geometry.cont();
         this.frames = frames;
         this.arch = arch;
     }
@@ -51,12 +63,12 @@ public class ContpteTables extends PageTables {
 
     /** The position of an address or a PFN within its aligned block. */
     private int offsetInBlock(int number) {
-        return number & (block - 1);
+        return number & (blockSize - 1);
     }
     
     /** The address of the first PTE in the block of {@code va}. */
     protected final int first(int va) {
-        return va & ~(block - 1);
+        return va & ~(blockSize - 1);
     }
 
     // ---- fold and unfold
@@ -75,8 +87,11 @@ public class ContpteTables extends PageTables {
         }
     }
 
+    /**
+     * Whether {@code va} is the last address of its block. A block size of 1 turns contpte off, so nothing qualifies.
+     */
     protected boolean isLastOfBlock(int va) {
-        return block > 1 && offsetInBlock(va) == block - 1;
+        return blockSize > 1 && offsetInBlock(va) == blockSize - 1;
     }
 
     /**
@@ -84,7 +99,7 @@ public class ContpteTables extends PageTables {
      * {@link #isFoldable} rejects it.
      */
     protected boolean isLastFrame(long pte) {
-        return !PteCodec.isPresent(pte) || offsetInBlock(PteCodec.pfn(pte)) == block - 1;
+        return !PteCodec.isPresent(pte) || offsetInBlock(PteCodec.pfn(pte)) == blockSize - 1;
     }
 
     /** Whether the PTE validly maps a page other than the zero page, and is not folded yet. */
@@ -97,12 +112,13 @@ public class ContpteTables extends PageTables {
         @PfnNo int head = frames.head(PteCodec.pfn(pte));
         // The address at which the folio's first page would be mapped.
         int headVa = va - (PteCodec.pfn(pte) - head);
+        // The folio has the last page of the block. So it covers the block if it starts no later than the block.
         return headVa <= first(va);
     }
 
     /** Whether all PTEs of the block map consecutive PFNs and match, ignoring young, dirty and {@code PTE_CONT}. */
     protected boolean isUniform(int mm, int va, long pte) {
-        for (int i = 0; i < block; i++) {
+        for (int i = 0; i < blockSize; i++) {
             // va is the last address of the block, so walk backwards.
             if (!matches(word(mm, va - i), PteCodec.advance(pte, -i))) {
                 return false;
@@ -135,17 +151,17 @@ public class ContpteTables extends PageTables {
         int first = first(va);
         long pteOfFirstPage = PteCodec.advance(PteCodec.withoutCont(pte), first - va);
         long word = cont ? PteCodec.withCont(pteOfFirstPage) : pteOfFirstPage;
-        long gathered = clearBlock(mm, first, word);
+        long wordWithOldFlags = clearBlock(mm, first, word);
         flushBlock(mm, first);
-        for (int i = 0; i < block; i++) {
+        for (int i = 0; i < blockSize; i++) {
             syncTags(mm, first + i, PteCodec.advance(word, i));
-            write(mm, first + i, PteCodec.advance(gathered, i));
+            write(mm, first + i, PteCodec.advance(wordWithOldFlags, i));
         }
     }
 
     /** Whether any PTE of the contpte block is young. */
     protected boolean anyYoung(int mm, int first) {
-        for (int i = first; i < first + block; i++) {
+        for (int i = first; i < first + blockSize; i++) {
             if (PteCodec.isYoung(word(mm, i))) {
                 return true;
             }
@@ -153,7 +169,10 @@ public class ContpteTables extends PageTables {
         return false;
     }
 
-    /** Calls the {@code set_pte_at} hook for a rewritten PTE, whose page's tags are already valid. */
+    /**
+     * Calls the {@code set_pte_at} hook for a PTE that {@link #convert} rewrites. That hook initialises a page's memory
+     * tags. The page was mapped before, so its tags are valid already.
+     */
     protected void syncTags(int mm, int va, long pte) {
         arch.setPte(mm, Ids.vpn(va), pte);
     }
@@ -161,7 +180,7 @@ public class ContpteTables extends PageTables {
     /** Clears the contpte block. Returns {@code pte} plus the young and dirty bits of all the cleared PTEs. */
     protected long clearBlock(int mm, int first, long pte) {
         long gathered = pte;
-        for (int i = first; i < first + block; i++) {
+        for (int i = first; i < first + blockSize; i++) {
             gathered = PteCodec.withFlagsOf(gathered, exchange(mm, i, PteCodec.NONE));
         }
         return gathered;
@@ -169,7 +188,7 @@ public class ContpteTables extends PageTables {
 
     /** The TLB flush of break-before-make. */
     protected void flushBlock(int mm, int first) {
-        flushed(mm, first, block);
+        flushed(mm, first, blockSize);
     }
 
     // ---- one PTE
@@ -183,7 +202,7 @@ public class ContpteTables extends PageTables {
     /** {@code contpte_ptep_get}: gathers young and dirty from the whole block. Keeps {@code PTE_CONT}. */
     protected long gathered(int mm, int va, long word) {
         long pte = word;
-        for (int i = first(va); i < first(va) + block; i++) {
+        for (int i = first(va); i < first(va) + blockSize; i++) {
             pte = PteCodec.withFlagsOf(pte, word(mm, i));
         }
         return PteCodec.canonical(pte);
@@ -198,14 +217,16 @@ public class ContpteTables extends PageTables {
         long pte = word(mm, va);
         int next = first(va);
         int retries = 0;
-        while (PteCodec.isCont(pte) && next < first(va) + block) {
+        while (PteCodec.isCont(pte) && next < first(va) + blockSize) {
             long neighbour = word(mm, next);
-            if (isOfSameBlock(neighbour, PteCodec.advance(pte, next - va))) {
+            long expectedNeighbour = PteCodec.advance(pte, next - va);
+            if (isOfSameBlock(neighbour, expectedNeighbour)) {
                 pte = PteCodec.withFlagsOf(pte, neighbour);
                 next++;
             } else if (++retries == MAX_LOCKLESS_RETRIES) {
                 return PteCodec.NONE;
             } else {
+                // The block has changed under the reader, so start again.
                 pte = word(mm, va);
                 next = first(va);
             }
@@ -245,11 +266,11 @@ public class ContpteTables extends PageTables {
         if (!PteCodec.isCont(word(mm, va))) {
             super.setAccessFlags(mm, va, stripped(pte));
         } else if (grants(mm, va, pte)) {
-            // There is nothing to change.
+            // The whole block allows the access already, so there is nothing to change.
             return;
         } else if (PteCodec.prot(word(mm, va)) == PteCodec.prot(pte)) {
             // Only young or dirty changes. Set them in every PTE, so that the block stays folded.
-            for (int i = first(va); i < first(va) + block; i++) {
+            for (int i = first(va); i < first(va) + blockSize; i++) {
                 update(mm, i, word -> PteCodec.withFlagsOf(word, pte));
             }
             flushFlags(mm, va);
@@ -260,10 +281,15 @@ public class ContpteTables extends PageTables {
         }
     }
 
-    /** Whether every PTE of the block already has the requested access flags; hardware may read any of them. */
+    /**
+     * Whether every PTE of the block already has the protection of {@code pte}, and is young and dirty if {@code pte}
+     * is. One such PTE is not enough, because hardware may read any PTE of the block.
+     */
     protected boolean grants(int mm, int va, long pte) {
-        for (int i = first(va); i < first(va) + block; i++) {
+        for (int i = first(va); i < first(va) + blockSize; i++) {
             long word = word(mm, i);
+            // prot() is the protection as software sees it. permits() is whether hardware may write, which it may not
+            // while a writable PTE is clean.
             boolean hasSameAccess =
                     PteCodec.prot(word) == PteCodec.prot(pte) && PteCodec.permits(word) == PteCodec.permits(pte);
             boolean lacksDirty = PteCodec.isDirty(pte) && !PteCodec.isDirty(word);
@@ -277,15 +303,19 @@ public class ContpteTables extends PageTables {
 
     /** The flush after flags were set in a block. */
     protected void flushFlags(int mm, int va) {
-        flushed(mm, first(va), block);
+        flushed(mm, first(va), blockSize);
     }
 
+    /** The hardware's update on a write. It changes only this one PTE, and leaves the block folded. */
     @Override
     public void hardwareDirty(int mm, @VpnNo int va) {
         words()[at(mm, va)] = PteCodec.hardwareDirty(word(mm, va));
     }
 
-    /** Sets no access flag if the contpte block is already young, since it may be in the TLB. */
+    /**
+     * The hardware's update on a read. If a PTE of the folded block is young already, the block may be in the TLB.
+     * Hardware then does not look at the page table, and so sets no bit.
+     */
     @Override
     public void hardwareYoung(int mm, @VpnNo int va) {
         if (!PteCodec.isCont(word(mm, va)) || !anyYoung(mm, first(va))) {
@@ -295,12 +325,13 @@ public class ContpteTables extends PageTables {
 
     @Override
     public boolean folds() {
-        return block > 1;
+        return blockSize > 1;
     }
 
+    /** The number of PTEs from {@code va} to the end of its block if that is folded, and otherwise 1. */
     @Override
     public int batchHint(int mm, @VpnNo int va) {
-        return PteCodec.isCont(word(mm, va)) ? first(va) + block - va : 1;
+        return PteCodec.isCont(word(mm, va)) ? first(va) + blockSize - va : 1;
     }
 
     // ---- several PTEs
@@ -313,6 +344,7 @@ public class ContpteTables extends PageTables {
      */
     @Override
     public void setAll(int mm, @VpnNo int va, long pte, int count) {
+        // An empty PTE is 0, so the OR of all PTEs is 0 only if all are empty.
         long existingBits = PteCodec.NONE;
         for (int i = va; i < va + count; i++) {
             existingBits |= word(mm, i);
@@ -323,12 +355,15 @@ public class ContpteTables extends PageTables {
         long word = PteCodec.withoutCont(pte);
         // Folding needs the address and the PFN to have the same offset in a block.
         boolean alignedAlike = offsetInBlock(va - PteCodec.pfn(pte)) == 0;
-        boolean folds = block > 1 && alignedAlike && isFoldable(word);
+        boolean folds = blockSize > 1 && alignedAlike && isFoldable(word);
         int end = va + count;
         // The folded part is the range, shrunk to block boundaries at both ends. It may be empty.
-        int foldedStart = folds ? Math.min(first(va + block - 1), end) : end;
-        int foldedEnd = Math.max(foldedStart, first(end));
+        int startRoundedUp = first(va + blockSize - 1);
+        int endRoundedDown = first(end);
+        int foldedStart = folds ? Math.min(startRoundedUp, end) : end;
+        int foldedEnd = Math.max(foldedStart, endRoundedDown);
         long firstFolded = PteCodec.withCont(PteCodec.advance(word, foldedStart - va));
+        // Write the part before the whole blocks, the whole blocks, and the part after them.
         super.setAll(mm, va, word, foldedStart - va);
         super.setAll(mm, Ids.vpn(foldedStart), firstFolded, foldedEnd - foldedStart);
         super.setAll(mm, Ids.vpn(foldedEnd), PteCodec.advance(word, foldedEnd - va), end - foldedEnd);
@@ -381,7 +416,10 @@ public class ContpteTables extends PageTables {
         flushed(mm, va, count);
     }
 
-    /** {@code pte_wrprotect}: transfers the hardware dirty state to the software dirty bit. */
+    /**
+     * {@code pte_wrprotect}: the read-only form of a raw PTE. It stays dirty if it was dirty, and folded if it was
+     * folded.
+     */
     protected long wrprotected(long word) {
         long pte = PteCodec.wrprotect(word);
         return PteCodec.isCont(word) ? PteCodec.withCont(pte) : pte;
@@ -392,14 +430,16 @@ public class ContpteTables extends PageTables {
     public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags) {
         int from = PteCodec.isCont(word(mm, va)) ? first(va) : va;
         int last = end(va, count) - 1;
-        int to = PteCodec.isCont(word(mm, last)) ? first(last) + block : last + 1;
+        int to = PteCodec.isCont(word(mm, last)) ? first(last) + blockSize : last + 1;
         for (int i = from; i < to; i++) {
             clearFlags(mm, i, flags);
         }
         flushed(mm, from, to - from);
     }
 
-    /** The exclusive end of the range. */
+    /**
+     * The exclusive end of the range of {@link #clearYoungDirtyAll}. A method so that a seeded bug can get it wrong.
+     */
     protected int end(int va, int count) {
         return va + count;
     }
@@ -411,12 +451,14 @@ public class ContpteTables extends PageTables {
             return;
         }
         clearYoungOfBlock(mm, va);
-        flushed(mm, first(va), block);
+        flushed(mm, first(va), blockSize);
     }
 
     /**
-     * Runs a design's {@code clear_flush_young_ptes}, and checks its answer to whether the PTEs were young. Linux's
-     * reclaim acts on that answer, but the model does not, so a wrong answer would otherwise go unnoticed.
+     * For a subclass that runs a <em>design</em>, a user's own contpte code that is under test. Runs the design's
+     * {@code clear_flush_young_ptes}, passed as {@code clearYoung}, which makes PTEs old and answers whether they were
+     * young. Then checks that answer. Linux's reclaim acts on the answer, but the model does not, so a wrong answer
+     * would otherwise go unnoticed.
      *
      * <p>The answer must be true if one of the PTEs was young. It may also be true if another PTE in the same folded
      * blocks was young, or if another CPU races with the step.
@@ -428,12 +470,13 @@ public class ContpteTables extends PageTables {
         // The range, widened to whole folded blocks. This reads words() directly, because each call of word() would
         // give a racing CPU a chance to run.
         int from = PteCodec.isCont(words()[at(mm, va)]) ? first(va) : va;
-        int to = PteCodec.isCont(words()[at(mm, last)]) ? first(last) + block : last + 1;
+        int to = PteCodec.isCont(words()[at(mm, last)]) ? first(last) + blockSize : last + 1;
         boolean mustBeYoung = hasYoungWord(mm, va, last + 1);
         boolean mayBeYoung = isRacing() || hasYoungWord(mm, from, to);
         int youngWritesBefore = racedYoungWrites();
         boolean answer = clearYoung.getAsBoolean();
         // A racing CPU may have made a PTE young just before the design made it old. The answer must then be true.
+        // racedYoungWrites() counts the young PTEs that were overwritten during a race, so it shows this case.
         boolean clearedRacingYoung = racedYoungWrites() > youngWritesBefore && !hasYoungWord(mm, from, to);
         boolean isWrongYes = answer && !mayBeYoung;
         boolean isWrongNo = !answer && (mustBeYoung || clearedRacingYoung);
@@ -449,13 +492,18 @@ public class ContpteTables extends PageTables {
 
     /** {@code contpte_ptep_test_and_clear_young}: clears young in the whole block without unfolding it. */
     protected void clearYoungOfBlock(int mm, int va) {
-        for (int i = first(va); i < first(va) + block; i++) {
+        for (int i = first(va); i < first(va) + blockSize; i++) {
             update(mm, i, PteCodec::mkOld);
         }
     }
 
-    // ---- representation invariant
+    // ---- self-check
 
+    /**
+     * Describes the first PTE that breaks a rule of contpte, or returns an empty string. The messages number the rules.
+     * I1: all PTEs of a block are folded, or none. I2: a folded block maps consecutive, aligned PFNs. I3: its PTEs have
+     * equal attributes. I4: it lies in one folio. I5: only a valid PTE has {@code PTE_CONT}.
+     */
     @Override
     public String malformed(int mm) {
         for (int va = 0; va < vas(); va++) {
@@ -465,7 +513,7 @@ public class ContpteTables extends PageTables {
                 return "va " + va + ": I5: PTE_CONT in an invalid PTE";
             }
             if (PteCodec.isCont(word)) {
-                String wrong = malformed(mm, va, word);
+                String wrong = describeMalformedBlock(mm, va, word);
                 if (!wrong.isEmpty()) {
                     return "va " + va + ": " + wrong;
                 }
@@ -474,13 +522,13 @@ public class ContpteTables extends PageTables {
         return "";
     }
 
-    /** Checks the block of one PTE that has {@code PTE_CONT}. The labels I1 to I4 number the invariants of contpte. */
-    private String malformed(int mm, int va, long word) {
+    /** Checks the rules I1 to I4 for the block of a folded PTE. Returns an empty string if they hold. */
+    private String describeMalformedBlock(int mm, int va, long word) {
         int first = first(va);
-        if (first + block > vas()) {
+        if (first + blockSize > vas()) {
             return "I1: contpte block extends past the address space";
         }
-        for (int i = first; i < first + block; i++) {
+        for (int i = first; i < first + blockSize; i++) {
             long pagePte = word(mm, i);
             if (!PteCodec.isCont(pagePte)) {
                 return "I1: PTE_CONT in only part of a contpte block";
@@ -489,16 +537,18 @@ public class ContpteTables extends PageTables {
             if (PteCodec.pfn(pagePte) - i != PteCodec.pfn(word) - va) {
                 return "I2: contpte block has non-consecutive PFNs";
             }
-            if (PteCodec.common(PteCodec.advance(pagePte, va - i)) != PteCodec.common(word)) {
+            long withPfnOfWord = PteCodec.advance(pagePte, va - i);
+            if (PteCodec.common(withPfnOfWord) != PteCodec.common(word)) {
                 return "I3: PTEs of a contpte block differ in attributes or protection";
             }
         }
-        int start = PteCodec.pfn(word) - (va - first);
-        if (offsetInBlock(start) != 0) {
+        int firstPfn = PteCodec.pfn(word) - (va - first);
+        if (offsetInBlock(firstPfn) != 0) {
             return "I2: contpte block starts at an unaligned PFN";
         }
-        @PfnNo int head = frames.head(Ids.pfn(start));
-        boolean inOneFolio = head + frames.pages(head) >= start + block && !PteCodec.isZero(word);
+        @PfnNo int head = frames.head(Ids.pfn(firstPfn));
+        // The zero page belongs to no folio.
+        boolean inOneFolio = head + frames.pages(head) >= firstPfn + blockSize && !PteCodec.isZero(word);
         return inOneFolio ? "" : "I4: contpte block spans several folios";
     }
 }

@@ -24,6 +24,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code Cleanup} read everything back and free it. A run is over at its first failure or at its step limit, and then
  * ignores further steps.
  *
+ * <p>The implementation is a small kernel with a <i>design</i>, the scheme for managing memory tags that is under test.
+ * pagetwin has built-in designs, among them the <i>reference implementation</i>, and a user can write another. A
+ * <i>divergence</i> is a failed check: the two sides differ, or the state breaks an <i>invariant</i>, a rule that must
+ * hold in every state. The specification <i>rejects</i> a step whose precondition, its <i>guard</i>, does not hold.
+ *
  * <p>This class also decides how thoroughly each step is checked:
  *
  * <ul>
@@ -68,17 +73,17 @@ public final class LiveRun {
     /** The number of steps at which the run is over. */
     private long maxSteps = Long.MAX_VALUE;
 
-    /** Is told of each step that passes. */
+    /** Is called after each step that passes its checks. */
     private Consumer<Op> afterEachStep = op -> {};
 
-    /** See {@link #withRaces}. */
+    /** Given a step and the state before it, returns the step to take, which may include an action of another CPU. */
     private BiFunction<Op, Machine, Op> raceAdder = (op, before) -> op;
 
-    /** Supplies an extra step to take before the caller's, or null; see {@link #inserting}. */
-    private Supplier<@Nullable Op> extraStep = () -> null;
+    /** Supplies the step of {@link #inserting} if it is due before the caller's next step, and otherwise null. */
+    private Supplier<@Nullable Op> noOpStepIfDue = () -> null;
 
     /** Whether the state invariants are skipped while both sides are in exactly the same state. */
-    private boolean takesShortcuts;
+    private boolean skipsInvariantsWhileEqual;
 
     /** Accepts the numbers of the steps after which the whole states are compared. */
     private IntPredicate comparesAtStep = number -> true;
@@ -91,14 +96,17 @@ public final class LiveRun {
         this.twin = twin;
         this.ops = twin.ops();
         this.opsAndProbes = new ArrayList<>(ops);
-        this.takesShortcuts = ModelSize.isLarge(twin.machine().bounds());
+        this.skipsInvariantsWhileEqual = ModelSize.isLarge(twin.machine().bounds());
     }
 
     /**
-     * Boots a design on the machine that a file or a test asks for.
+     * Starts a run of a design on a new machine.
      *
-     * @throws NotApplicable if the machine does not use the design, or the design throws while it boots there
-     * @throws UnshrunkFailure if the reference implementation crashes
+     * @param bounds the size and features of the machine
+     * @param compare what is compared after each step
+     * @throws NotApplicable if the design does not apply to such a machine, or throws while it boots there
+     * @throws UnshrunkFailure if the reference implementation crashes. That exception reports a failure whose steps
+     *     were not shrunk to a minimal example
      */
     public static LiveRun boot(Bounds bounds, Design design, Compare compare) throws NotApplicable {
         String skipReason = design.skipReason(bounds);
@@ -110,7 +118,7 @@ public final class LiveRun {
         } catch (UnshrunkFailure crash) {
             throw crash;
         } catch (RuntimeException | LinkageError e) {
-            // A limit of pagetwin is passed on unchanged. Any other exception is the design's.
+            // rethrow() throws if the exception means that pagetwin lacks a feature. Otherwise the design is to blame.
             Unsupported.rethrow(e);
             throw new NotApplicable("the design does not boot within these bounds, " + Thrown.describe(e));
         }
@@ -147,32 +155,32 @@ public final class LiveRun {
     }
 
     /**
-     * Inserts a step that has no effect, such as a snapshot test, before some of the caller's steps.
+     * Inserts a step that has no effect, such as saving and reloading the state, before some of the caller's steps.
      *
      * @param afterSteps gets the number of steps so far, and says whether to insert the step now
      */
     public LiveRun inserting(Op noOpStep, IntPredicate afterSteps) {
-        extraStep = () -> afterSteps.test(ops.size()) ? noOpStep : null;
+        noOpStepIfDue = () -> afterSteps.test(ops.size()) ? noOpStep : null;
         return this;
     }
 
-    /** Skips the state invariants until the design deviates from the reference implementation. */
+    /** Skips the invariants for as long as the implementation is in exactly the same state as the specification. */
     public LiveRun withShortcuts() {
-        takesShortcuts = true;
+        skipsInvariantsWhileEqual = true;
         return this;
     }
 
     /**
      * Compares the whole states only in every {@code steps}-th step. The other steps check only their result, their
-     * hardware events and the tags of the pages that they map.
+     * hardware events (such as PTE writes and TLB flushes) and the tags of the pages that they map.
      */
     public LiveRun compareEvery(int steps) {
         return comparingAt(number -> number % steps == 0);
     }
 
     /**
-     * Prepares for the replay of {@code length} steps. A short replay compares the whole states after each step. A long
-     * one compares them only as often as a stress run does, and after the last step.
+     * Prepares for the replay of {@code length} steps. A short replay compares the whole states after each step. That
+     * would be too slow for a long replay, which compares them only at intervals and after the last step.
      */
     public LiveRun replaying(int length) {
         Bounds bounds = machine().bounds();
@@ -192,13 +200,13 @@ public final class LiveRun {
      * rejects is taken too, and must be rejected by both sides.
      *
      * @return whether the step has succeeded and the run can go on
-     * @throws Unsupported if the design or the progress check meets a limit of pagetwin
+     * @throws Unsupported if the design, or the check that every call can finish, needs more than pagetwin supports
      */
     public boolean take(Op chosen) {
         if (isOver() || !allows(chosen)) {
             return false;
         }
-        Op noOpStep = extraStep.get();
+        Op noOpStep = noOpStepIfDue.get();
         if (noOpStep != null && !step(noOpStep)) {
             return false;
         }
@@ -210,11 +218,12 @@ public final class LiveRun {
         // Tell the watchdog how to report this run if the step never returns.
         Watchdog.follow(this::reportHang);
         opsAndProbes.add(op);
-        skippedComparison = !comparesAtStep.test(ops.size() + 1);
+        int stepNumber = ops.size() + 1;
+        skippedComparison = !comparesAtStep.test(stepNumber);
         if (skippedComparison) {
             // Without the comparison of the whole states.
             twin.stepBriefly(op);
-        } else if (takesShortcuts) {
+        } else if (skipsInvariantsWhileEqual) {
             // Without the state invariants, as long as both sides are in exactly the same state.
             twin.stepQuickly(op);
         } else {
@@ -261,13 +270,16 @@ public final class LiveRun {
         if (reason != null && !isOver() && allows(op)) {
             QuickChecks checks = probeChecks == null ? new QuickChecks(twin.implementation()) : probeChecks;
             probeChecks = checks;
+            // A probe runs the design, and so can hang like a step.
             Watchdog.follow(this::reportHang);
             opsAndProbes.add(op);
             probeFailed = !checks.isRejected(op, reason);
         }
     }
 
-    /** Compares the whole states, and judges every invariant. */
+    /**
+     * Compares the whole states, and checks every invariant. Does nothing before the first step, or after a failure.
+     */
     public void checkState() {
         if (!hasFailed() && !ops.isEmpty()) {
             twin.checkState();
@@ -288,7 +300,9 @@ public final class LiveRun {
         return twin;
     }
 
-    /** Whether the design uses a trylock, so that it matters if another CPU holds the lock ({@code LockRace}). */
+    /**
+     * Whether the design calls a trylock. Only then is it worth testing steps during which another CPU holds that lock.
+     */
     public boolean triesLocks() {
         Design design = twin.design();
         return design != null && design.triesLocks();
@@ -328,7 +342,7 @@ public final class LiveRun {
         return hasFailed() || ops.size() >= maxSteps;
     }
 
-    /** Whether the user allows a step. */
+    /** Whether the user allows a step. Also remembers a refusal, for {@link #wasRestricted()}. */
     public boolean allows(Op op) {
         boolean allowed = restriction.test(op);
         wasRestricted |= !allowed;
@@ -355,8 +369,9 @@ public final class LiveRun {
                 return replay;
             }
         }
-        // The failure has not repeated. A user's design supplies its own exception for this case. A built-in design
-        // returns NotRepeated, which means a bug in pagetwin. That bug is reported with the steps as they ran.
+        // Neither replay has failed, so something is not deterministic. If the design is a user's, notRepeated()
+        // returns an exception that tells the user so. If the design is built in, it returns a NotRepeated, which means
+        // a bug in pagetwin. The rest of this method reports that bug, with the steps as they ran.
         RuntimeException notRepeated = design.notRepeated();
         if (!(notRepeated instanceof NotRepeated)) {
             throw notRepeated;
@@ -364,7 +379,8 @@ public final class LiveRun {
         List<Op> steps = probeFailed ? opsAndProbes : ops;
         Divergence seen = divergence();
         if (seen == null) {
-            // Only a probe has failed, and a probe records no details.
+            // Only a probe has failed, and a probe records no details. So just say that the specification has
+            // "rejected" as its result, and the implementation has "another". No invariant is broken.
             Difference wrongResult = new Difference("result", "rejected", "another");
             seen = Divergence.of(steps.size(), List.of(wrongResult), /* broken= */ List.of());
         }

@@ -39,6 +39,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * tag storage. Each action of a process becomes model operations, which a {@link PolicyTwin} checks against the
  * specification.
  *
+ * <p><em>Tag storage</em> is the memory in which hardware keeps the MTE tags of other pages. The kernel may lend it out
+ * for data, and must then migrate that data away when a tagged page needs the storage. Until then, the PTE of the
+ * tagged page <em>waits</em>: it is inaccessible. A policy decides which frame each new page gets.
+ *
  * <p>A <em>program</em> is one of the workload's numbered roles; when its process exits, a new process takes the role
  * over. First each program faults in its whole working set. Then time passes in <em>ticks</em>. In each tick, restarted
  * programs grow a little, and one random program writes to a page, discards a page, pins a page or exits.
@@ -64,13 +68,19 @@ final class WorkloadPrograms {
 
     private final Policy policy;
     private final Workload workload;
+    /** The size of the simulated machine, and the length of the run. */
     private final Size size;
     private final Random random;
 
-    /** Runs each operation. Its {@code must} requires success, whereas {@code step} returns the result. */
+    /**
+     * Runs each operation on both the specification and the implementation. {@code twin.must(op)} requires the
+     * operation to succeed, whereas {@code twin.step(op)} returns its result.
+     */
     private final PolicyTwin twin;
 
+    /** Plays the kernel in a fault on a waiting PTE: reserves tag storage, and migrates data out of it. */
     private final FaultHandler faults;
+
     private final List<ShortPin> shortPins = new ArrayList<>();
 
     /** For each program, how many pages of its working set it has faulted in. */
@@ -79,8 +89,7 @@ final class WorkloadPrograms {
     /** Whether {@link #evacuateForFirstMteVma} has already moved the data out of tag storage. */
     private boolean storageEvacuated;
 
-    // The allocations of tagged pages and of untagged (data) pages that were requested, and the allocations that
-    // failed.
+    // How many allocations were requested ("asked"), and how many of them failed ("refused"). "Data" means untagged.
     private long askedTagged;
     private long refusedTagged;
     private long askedData;
@@ -93,10 +102,10 @@ final class WorkloadPrograms {
     private int framesScanned;
 
     /** The faults on a PTE whose page had no tag storage yet. */
-    private long waits;
+    private long storageFaults;
 
     /** The processes that were killed because a fault could not get tag storage for its page. */
-    private long signals;
+    private long killedProcesses;
 
     /** A short-term pin and the tick at which it is released. */
     private record ShortPin(MmId mm, Va va, int tick) {}
@@ -107,11 +116,17 @@ final class WorkloadPrograms {
         this.size = size;
         // Each pair of a seed and a workload gets its own random sequence.
         random = new Random(seed * Workload.values().length + workload.ordinal());
+        // PolicyDesign turns the policy into the allocator code that the model's kernel runs.
         PolicyDesign design = new PolicyDesign(policy);
         twin = new PolicyTwin(size.bounds(design.claim()), design);
+        // The function gives the frame to which the policy would migrate a tagged or an untagged page.
         faults = new FaultHandler(twin, tagged -> PolicyDesign.frame(policy.target(tagged)));
     }
 
+    /**
+     * Runs the whole workload. If the implementation <em>diverges</em> from the specification, the run stops there, and
+     * the measurement says at which step.
+     */
     PolicyMeasurement run() {
         Divergence divergence = null;
         String divergingStep = "";
@@ -124,6 +139,7 @@ final class WorkloadPrograms {
             divergence = e.divergence();
             divergingStep = OpText.of(e.op());
         }
+        // How the frames of tag storage were used during the run.
         PolicyTwin.Usage usage = twin.usage();
         long taggedPages = askedTagged - refusedTagged + becameTagged;
         return new PolicyMeasurement(
@@ -143,8 +159,8 @@ final class WorkloadPrograms {
                 refusedData,
                 framesScanned,
                 faults.tries(),
-                waits,
-                signals,
+                storageFaults,
+                killedProcesses,
                 divergence,
                 divergingStep);
     }
@@ -238,6 +254,7 @@ final class WorkloadPrograms {
     private void exit(MmId mm) {
         shortPins.removeIf(pin -> pin.mm().equals(mm));
         twin.must(new Exit(mm));
+        // Each Zap step clears a part of the page tables. The process is gone after the last.
         while (machine().alive(mm)) {
             twin.must(new Zap(mm));
         }
@@ -251,6 +268,7 @@ final class WorkloadPrograms {
         if (tagged == 0 || machine().mm(mm).vmas().at(Va.of(tagged - 1)).mte()) {
             return;
         }
+        // Count the populated pages in the range that is about to become PROT_MTE.
         becameTagged += machine().mm(mm).ptes().keys().stream()
                 .filter(va -> va.index() < tagged)
                 .count();
@@ -276,6 +294,7 @@ final class WorkloadPrograms {
         for (Pfn frame : machine().bounds().pfns()) {
             boolean isTagStorage = machine().blockAround(frame) != null;
             if (isTagStorage && !machine().free(frame)) {
+                // Migrate the page out of this frame.
                 faults.leave(frame);
             }
         }
@@ -298,8 +317,10 @@ final class WorkloadPrograms {
             return;
         }
         if (machine().mm(mm).presentAt(va).prot() != Prot.RW) {
+            // The PTE is read-only, but no other process shares the page. So a write fault makes the PTE writable.
             twin.must(new Cow.Reuse(mm, va));
         }
+        // STG is the instruction that stores a tag.
         twin.must(tagged ? new Stg(mm, va, /* granule= */ 0, /* tag= */ 1) : new Store(mm, va, /* data= */ 1));
     }
 
@@ -309,7 +330,8 @@ final class WorkloadPrograms {
         framesScanned = Math.max(framesScanned, choice.looked());
         askedTagged += tagged ? 1 : 0;
         askedData += tagged ? 0 : 1;
-        if (twin.step(new Fault(mm, va, /* write= */ true, PolicyDesign.frame(choice))) instanceof Result.Ok) {
+        Result result = twin.step(new Fault(mm, va, /* write= */ true, PolicyDesign.frame(choice)));
+        if (result instanceof Result.Ok) {
             return true;
         }
         refusedTagged += tagged ? 1 : 0;
@@ -320,9 +342,9 @@ final class WorkloadPrograms {
     /** Handles tag storage faults, which may kill the process. Returns whether the PTE is now accessible. */
     private boolean resolveFaults(MmId mm, Va va) {
         for (int i = 0; i < MAX_FAULTS_PER_ACCESS && waitsForStorage(mm, va); i++) {
-            waits++;
+            storageFaults++;
             if (faults.handle(mm, va) == End.SIGNAL) {
-                signals++;
+                killedProcesses++;
                 exit(mm);
                 // Restart the killed program. This is the inverse of mm().
                 int program = mm.index() - 1;
@@ -355,13 +377,12 @@ final class WorkloadPrograms {
      */
     private void pin(MmId mm, Va va, boolean longTerm, int releaseTick) {
         Pte.Present entry = machine().mm(mm).present(va);
-        if (entry == null
-                || entry.waits()
-                || entry.prot() != Prot.RW
-                || machine().mm(mm).pins().has(va)) {
+        boolean isPinned = machine().mm(mm).pins().has(va);
+        if (entry == null || entry.waits() || entry.prot() != Prot.RW || isPinned) {
             return;
         }
         if (!longTerm) {
+            // Storage.Pin is the short-term pin, which is allowed on any frame. Pin, below, is the long-term pin.
             twin.must(new Storage.Pin(mm, va, /* write= */ true));
             shortPins.add(new ShortPin(mm, va, releaseTick));
             return;

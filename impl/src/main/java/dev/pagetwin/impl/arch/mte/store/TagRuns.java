@@ -28,7 +28,8 @@ import java.util.Arrays;
  *
  * <p>So a page with one run takes 6 + 4 + 1 = 11 bits.
  *
- * <p>A length is an Exp-Golomb code with the header's parameter {@code k}. Let {@code value = length - 1 + 2^k}, and
+ * <p>A length is an Exp-Golomb code with the header's parameter {@code k}. A small {@code k} suits short runs, and a
+ * large {@code k} long runs. Let {@code value = length - 1 + 2^k}, and
  * let {@code topBit} be the position of its highest set bit. The code is {@code topBit - k} bits 0, a bit 1, and the
  * low {@code topBit} bits of the value. For example, length 5 with {@code k = 0} has the value 101 in binary, and is
  * written as 0, 0, 1 and then 1, 0.
@@ -44,7 +45,7 @@ public class TagRuns {
 
     private static final int HEADER_BITS = 2 * PARAMETER_BITS;
 
-    /** The width of one of the counters that share a long; see {@link #costs}. */
+    /** The width of one of the counters that share a long; see {@link #lengthBitsTable}. */
     private static final int LANE_BITS = 16;
 
     private static final int LANES_PER_LONG = Long.SIZE / LANE_BITS;
@@ -61,20 +62,21 @@ public class TagRuns {
     private final int[] lengths;
 
     /**
-     * The encoded size in bits of each run length, under each parameter. Four sizes share a long, in <em>lanes</em> of
-     * 16 bits, so that one addition sums all four. {@code costs[0][length]} has parameters 0 to 3, and
-     * {@code costs[1][length]} has 4 to 7.
+     * A table of {@link #lengthBits} for each run length and each of the 8 parameters. {@link #measure} needs the total
+     * size under all 8 parameters, to pick the best. For speed, four sizes share a long, each in a <em>lane</em> of 16
+     * bits, so that one addition updates four totals. Row 0 has the parameters 0 to 3, and row 1 has 4 to 7. The second
+     * index is the length.
      */
-    private final long[][] costs;
+    private final long[][] lengthBitsTable;
 
-    /** The sums of {@link #costs} over the runs of tag 0. */
-    private final long[] zeroSums = new long[2];
+    /** For each parameter, in its lane, the total size of the lengths of the runs of tag 0. */
+    private final long[] zeroRunBits = new long[2];
 
-    /** The sums of {@link #costs} over the other runs. */
-    private final long[] otherSums = new long[2];
+    /** For each parameter, in its lane, the total size of the lengths of the other runs. */
+    private final long[] otherRunBits = new long[2];
 
     /** Scratch space for an encoding that fits in a long. */
-    private final byte[] inline = new byte[Long.BYTES];
+    private final byte[] inlineBytes = new byte[Long.BYTES];
 
     /** The number of runs. */
     private int runs;
@@ -98,10 +100,10 @@ public class TagRuns {
         this.granules = granules;
         this.tags = new byte[granules];
         this.lengths = new int[granules];
-        this.costs = new long[2][granules + 1];
+        this.lengthBitsTable = new long[2][granules + 1];
         for (int length = 1; length <= granules; length++) {
             for (int k = 0; k < PARAMETERS; k++) {
-                costs[k / LANES_PER_LONG][length] |= (long) lengthBits(length, k) << laneShift(k);
+                lengthBitsTable[k / LANES_PER_LONG][length] |= (long) lengthBits(length, k) << laneShift(k);
             }
         }
     }
@@ -132,13 +134,14 @@ public class TagRuns {
     public int measure(byte[] packed) {
         findRuns(packed);
         runs = kept(runs);
-        Arrays.fill(zeroSums, 0);
-        Arrays.fill(otherSums, 0);
+        Arrays.fill(zeroRunBits, 0);
+        Arrays.fill(otherRunBits, 0);
+        // The first run's tag is stored in full. The loop leaves out the last run, whose length is not stored.
         int tagBits = TAG_BITS;
         for (int i = 0; i < runs - 1; i++) {
-            long[] sums = tags[i] == 0 ? zeroSums : otherSums;
-            sums[0] += costs[0][lengths[i]];
-            sums[1] += costs[1][lengths[i]];
+            long[] sums = tags[i] == 0 ? zeroRunBits : otherRunBits;
+            sums[0] += lengthBitsTable[0][lengths[i]];
+            sums[1] += lengthBitsTable[1][lengths[i]];
             // The size of the next run's tag depends on this run's tag.
             if (tags[i] == 0) {
                 tagBits += TAG_BITS;
@@ -146,14 +149,17 @@ public class TagRuns {
                 tagBits += tags[i + 1] == 0 ? 1 : 1 + TAG_BITS;
             }
         }
-        zeroParameter = cheapest(zeroSums);
-        otherParameter = cheapest(otherSums);
-        int lengthBits = lane(zeroSums, zeroParameter) + lane(otherSums, otherParameter);
+        zeroParameter = cheapest(zeroRunBits);
+        otherParameter = cheapest(otherRunBits);
+        int lengthBits = lane(zeroRunBits, zeroParameter) + lane(otherRunBits, otherParameter);
         int endMarkBits = 1;
         return HEADER_BITS + tagBits + lengthBits + endMarkBits;
     }
 
-    /** The number of runs to encode: all of them, unless a seeded bug overrides this. */
+    /**
+     * How many of the runs that were found are encoded: all of them. A test overrides this method to lose runs, as a
+     * deliberate bug that the checker must find.
+     */
     protected int kept(int found) {
         return found;
     }
@@ -169,7 +175,7 @@ public class TagRuns {
         return best;
     }
 
-    /** The sum for parameter {@code k}. */
+    /** Extracts the total for parameter {@code k} from its lane. */
     private static int lane(long[] sums, int k) {
         return (int) (sums[k / LANES_PER_LONG] >>> laneShift(k)) & ((1 << LANE_BITS) - 1);
     }
@@ -185,14 +191,16 @@ public class TagRuns {
         int granule = 0;
         tags[0] = (byte) previous;
         for (; granule + TAGS_PER_LONG <= granules; granule += TAGS_PER_LONG) {
-            long word = (long) LONG.get(packed, granule >> 1);
+            long word = (long) LONG.get(packed, granule / 2);
             // XOR each tag with its predecessor. A nibble of the result is not 0 exactly where a new run starts.
-            long changed = word ^ ((word << TAG_BITS) | previous);
+            long predecessors = (word << TAG_BITS) | previous;
+            long changed = word ^ predecessors;
             while (changed != 0) {
-                // Find the lowest nibble that is not 0: take the lowest set bit, and round down to a multiple of 4.
-                int bitOffset = Long.numberOfTrailingZeros(changed) & -TAG_BITS;
+                // Find the lowest nibble that is not 0.
+                int nibble = Long.numberOfTrailingZeros(changed) / TAG_BITS;
+                int bitOffset = nibble * TAG_BITS;
                 int newTag = (int) (word >>> bitOffset) & TAG_MASK;
-                runStart = startNextRun(runStart, granule + bitOffset / TAG_BITS, newTag);
+                runStart = startNextRun(runStart, granule + nibble, newTag);
                 // Clear that nibble.
                 changed &= ~((long) TAG_MASK << bitOffset);
             }
@@ -270,17 +278,17 @@ public class TagRuns {
 
     /** Encodes the tags last passed to {@link #measure} as a long. They must fit in 64 bits. */
     public long inline() {
-        Arrays.fill(inline, (byte) 0);
-        write(inline, 0);
-        return (long) LONG.get(inline, 0);
+        Arrays.fill(inlineBytes, (byte) 0);
+        write(inlineBytes, 0);
+        return (long) LONG.get(inlineBytes, 0);
     }
 
     // ---- decode
 
     /** Decodes the result of {@link #inline}. */
     public void decode(long code, byte[] packedOut) {
-        LONG.set(inline, 0, code);
-        decode(inline, 0, Long.BYTES, packedOut);
+        LONG.set(inlineBytes, 0, code);
+        decode(inlineBytes, 0, Long.BYTES, packedOut);
     }
 
     /** Decodes tags from at most {@code size} bytes. */
@@ -295,12 +303,13 @@ public class TagRuns {
         position += HEADER_BITS + TAG_BITS;
         int granule = 0;
         while (position != end) {
-            // Decode the length of the current run, and fill it.
+            // Decode the current run's length, by reversing appendLength(), and give its granules the tag.
             window = readBits(code, position);
             int zeroes = Long.numberOfTrailingZeros(window);
             int k = tag == 0 ? zeroK : otherK;
             int topBit = k + zeroes;
-            int value = (1 << topBit) | lowBits((int) (window >>> (zeroes + 1)), topBit);
+            int afterOneBit = (int) (window >>> (zeroes + 1));
+            int value = (1 << topBit) | lowBits(afterOneBit, topBit);
             int length = value + 1 - (1 << k);
             int next = granule + length;
             fillRun(packedOut, granule, next, tag);
@@ -309,17 +318,21 @@ public class TagRuns {
             int used = zeroes + 1 + topBit;
             int rest = (int) (window >>> used);
             if (tag == 0) {
+                // After a run of tag 0, the tag is stored in full.
                 tag = rest & TAG_MASK;
                 used += TAG_BITS;
             } else if ((rest & 1) == 0) {
+                // A single 0 bit stands for tag 0.
                 tag = 0;
                 used += 1;
             } else {
+                // A 1 bit, and then the tag.
                 tag = (rest >>> 1) & TAG_MASK;
                 used += 1 + TAG_BITS;
             }
             position += used;
         }
+        // The last run has no length, and takes the rest of the page.
         fillRun(packedOut, granule, granules, tag);
     }
 
@@ -334,11 +347,12 @@ public class TagRuns {
 
     /** Reads the bits from a bit position on: the rest of its byte and the next seven bytes, or all that remain. */
     private static long readBits(byte[] code, int position) {
-        int at = position >> 3;
-        int bitInByte = position & 7;
+        int at = position / Byte.SIZE;
+        int bitInByte = position % Byte.SIZE;
         if (at + Long.BYTES <= code.length) {
             return (long) LONG.get(code, at) >>> bitInByte;
         }
+        // Fewer than eight bytes remain, so read them one by one.
         long window = 0;
         for (int i = code.length - 1; i >= at; i--) {
             window = (window << Byte.SIZE) | (code[i] & 0xff);
@@ -352,17 +366,17 @@ public class TagRuns {
      */
     private static void fillRun(byte[] packed, int from, int to, int tag) {
         int granule = from;
-        if ((granule & 1) != 0 && granule < to) {
+        if (granule % 2 != 0 && granule < to) {
             // The run starts in the high half of a byte.
-            packed[granule >> 1] = (byte) ((packed[granule >> 1] & TAG_MASK) | (tag << TAG_BITS));
+            packed[granule / 2] = (byte) ((packed[granule / 2] & TAG_MASK) | (tag << TAG_BITS));
             granule++;
         }
-        int end = to >> 1;
-        int pair = (tag << TAG_BITS) | tag;
-        for (int at = granule >> 1; at < end; at++) {
-            packed[at] = (byte) pair;
+        int end = to / 2;
+        int tagInBothHalves = (tag << TAG_BITS) | tag;
+        for (int at = granule / 2; at < end; at++) {
+            packed[at] = (byte) tagInBothHalves;
         }
-        if ((to & 1) != 0 && granule < to) {
+        if (to % 2 != 0 && granule < to) {
             // The run ends in the low half of a byte.
             packed[end] = (byte) tag;
         }

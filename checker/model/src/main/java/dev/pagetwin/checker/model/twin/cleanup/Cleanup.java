@@ -53,11 +53,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       to check that the design releases a block that no longer holds tags.
  * </ol>
  *
- * <p>These are ordinary steps of the {@link LiveRun}, so each is checked. They may include operations that the run's
- * preset (its named configuration) disables. A stress run also calls single parts of the cleanup between its rounds.
+ * <p>A {@link LiveRun} takes each <i>step</i> on both the specification and the implementation, and compares them. The
+ * steps of the cleanup are checked like any other. A <i>call</i> is a system call or page fault, which may take several
+ * steps. A step is <i>enabled</i> if the specification accepts it in the current state, {@code run.machine()}.
+ *
+ * <p>The cleanup may use operations that the test's configuration does not generate. But it obeys the user's
+ * <i>restriction</i>, an explicit list of allowed operations, and may then stay incomplete. A stress run, which is a
+ * long random test, also calls single parts of the cleanup as it goes.
  */
 public final class Cleanup {
-    /** How many tags of each page are loaded if only the results of steps are compared. */
+    /**
+     * A page has one tag for each granule. If a run compares only the results of steps, and not the states, the cleanup
+     * loads the tags of this many granules of each page.
+     */
     private static final int GRANULES_LOADED = 4;
 
     /** The length of a range that is a single page. */
@@ -65,7 +73,10 @@ public final class Cleanup {
 
     private final LiveRun run;
 
-    /** Finds the steps for tasks such as "fault this page in". {@link LiveRun#reach} takes them. */
+    /**
+     * Makes goals, such as "fault this page in". {@code run.reach(goal)} takes the steps of a goal, and returns false
+     * if one of them does not succeed.
+     */
     private final KernelGoals goals;
 
     public Cleanup(LiveRun run, KernelGoals goals) {
@@ -74,8 +85,8 @@ public final class Cleanup {
     }
 
     /**
-     * Appends the cleanup to a run whose steps were given, as by a file. The cleanup depends on nothing but the run's
-     * last state, so the same steps get the same verdict from every command and test.
+     * Appends the cleanup to a run whose steps were fixed in advance, for example in a file. This cleanup makes no
+     * random choice, so the same steps always get the same verdict.
      *
      * @throws IllegalStateException as {@link #append} does
      */
@@ -117,6 +128,7 @@ public final class Cleanup {
         finishCalls();
         boolean hasCallInProgress = run.machine().mms().any(mm -> mm.call() != null);
         require(!hasCallInProgress, "finish its calls");
+        // The machine has one shmem file. At first, all its pages are unread.
         List<Offset> unreadShmem =
                 new ArrayList<>(run.machine().file().entries().keys());
         // The resident pages come first, since they may have to make room for the others.
@@ -127,7 +139,8 @@ public final class Cleanup {
                 call(new Exit(mm));
             }
         }
-        // Stop before teardown punches holes into the shmem file, whose remaining pages are still to be read.
+        // Unmap everything. Stop before the first Punch, which frees a page of the shmem file, because some of those
+        // pages are still to be read.
         tearDownUntil(op -> op instanceof Punch);
         readShmemBack(unreadShmem);
         tearDown();
@@ -169,7 +182,7 @@ public final class Cleanup {
                 if (!run.isOver() && isInSwap(mm, va) == inSwap) {
                     // The offset in the shmem file; null for an anonymous page.
                     Offset offset = run.machine().offset(mm, va);
-                    if (read(mm, va) && offset != null) {
+                    if (readAndVerify(mm, va) && offset != null) {
                         unreadShmem.remove(offset);
                     }
                 }
@@ -178,10 +191,11 @@ public final class Cleanup {
     }
 
     /**
-     * Reads back the page at an address, and returns whether it is mapped in the end. A page for which no frame can be
-     * freed stays in swap, where the comparison of states checks its saved tags.
+     * Calls {@link #readBack}, and tries again with more free memory if that fails. Throws if the page stays
+     * inaccessible although memory is not short. Returns whether the page is mapped in the end. A page for which no
+     * frame can be freed stays in swap, where the comparison of states checks its tags.
      */
-    private boolean read(MmId mm, Va va) {
+    private boolean readAndVerify(MmId mm, Va va) {
         if (run.isOver()) {
             return false;
         }
@@ -216,8 +230,8 @@ public final class Cleanup {
     }
 
     /**
-     * Whether a page cannot get a frame, or the tag storage that it waits for. Offline pages and data in tag storage
-     * can cause that.
+     * Whether a shortage explains why a page is inaccessible: no frame is free, or the PTE waits until storage for the
+     * page's tags is reserved. Frames that were taken offline, and data that cannot leave tag storage, can cause that.
      */
     private boolean lacksMemory(MmId mm, Va va) {
         if (Finishing.isOutOfMemory(run.machine())) {
@@ -233,18 +247,20 @@ public final class Cleanup {
     private void readShmemBack(List<Offset> offsets) {
         MmId mm = run.machine().mms().keys().get(0);
         Va va = Va.of(0);
+        Predicate<Offset> isSwappedOut = offset -> run.machine().file().swapped(offset) != null;
         // False sorts before true, so the swapped-out pages come last.
-        offsets.sort(Comparator.comparing(offset -> run.machine().file().swapped(offset) != null));
+        offsets.sort(Comparator.comparing(isSwappedOut::test));
         for (Offset offset : offsets) {
             SharedFile file = run.machine().file();
             if (!file.entries().has(offset)) {
+                // The page was freed meanwhile, to make room for another.
                 continue;
             }
             // The ghost state is the specification's record of what user space has last stored.
             boolean expectsTags = !file.ghost().at(offset).tags().isZero();
             if (call(new Shmem.Mmap(mm, va, ONE_PAGE, offset, Prot.RW, /* mte= */ expectsTags))) {
                 run.reach(goals.access(mm, va, /* write= */ false));
-                read(mm, va);
+                readAndVerify(mm, va);
                 call(new Munmap(mm, va, ONE_PAGE));
                 call(new Punch(offset));
             }
@@ -256,6 +272,7 @@ public final class Cleanup {
         run.takeIfEnabled(new Load(mm, va));
         int granules = Math.min(GRANULES_LOADED, run.machine().bounds().granules());
         for (int granule = 0; granule < granules; granule++) {
+            // LDG is the instruction that loads a tag.
             run.takeIfEnabled(new Ldg(mm, va, granule));
         }
     }
@@ -321,7 +338,10 @@ public final class Cleanup {
         }
     }
 
-    /** Frees the pages and swap entries of a range, and keeps its VMAs. */
+    /**
+     * Frees the pages and swap entries of an anonymous range, and keeps its VMAs. If the range maps the shmem file,
+     * frees the first page only, by punching a hole.
+     */
     public void discard(MmId mm, Va va, int pages) {
         Offset offset = run.machine().offset(mm, va);
         boolean isAnonymous = offset == null;
@@ -345,8 +365,10 @@ public final class Cleanup {
      * cannot begin.
      */
     private void tearDownUntil(Predicate<Op> stopsBefore) {
+        // Teardown.next() proposes the next call that frees something, such as an unpin, an exit or an munmap.
         Op op = Teardown.next(run.machine());
         while (op != null && !stopsBefore.test(op)) {
+            // If the wider munmap is not enabled or not allowed, fall back to the proposed step.
             boolean began = call(widenMunmap(op)) || call(op);
             if (!began) {
                 return;
@@ -375,6 +397,7 @@ public final class Cleanup {
     /** Completes or interrupts a swapoff, and enables every device again. */
     public void endSwapoff() {
         for (SwapDeviceId device : run.machine().bounds().deviceIds()) {
+            // Each step is skipped unless it applies. So the swapoff is interrupted only if it could not finish.
             run.takeIfEnabled(new Swapoff.Finish(device));
             run.takeIfEnabled(new Swapoff.Interrupt(device));
             run.takeIfEnabled(new Swapon(device));
@@ -397,6 +420,7 @@ public final class Cleanup {
                 .filter(address -> !run.machine().mm(mm).vmas().has(address))
                 .toList();
         List<Va> mapped = new ArrayList<>();
+        // A region has tagPages() frames of tag storage from tagStart() on, in blocks of blockPages() frames.
         for (Region region : run.machine().bounds().regions()) {
             for (int first = 0; first < region.tagPages(); first += region.blockPages()) {
                 Pfn block = Pfn.of(region.tagStart() + first);
@@ -421,8 +445,9 @@ public final class Cleanup {
     }
 
     /**
-     * Faults each frame in at its address, and then stores to each and frees it. The store comes just before the free,
-     * so that the block has dirty cache lines even if the design has cleaned it at an allocation or at an earlier free.
+     * Maps each frame at its address, and then stores to each frame and frees it. The aim is to leave dirty cache lines
+     * in the block, which the design must deal with before the block holds tags again. The store comes just before the
+     * free, in case the design cleans the cache at an allocation or at an earlier free.
      */
     private void storeData(MmId mm, List<Va> addresses, List<Pfn> frames) {
         List<Va> populated = new ArrayList<>();

@@ -64,8 +64,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * state, on a machine of any size, and whatever the design has chosen before.
  *
  * <p>Where the kernel has a choice, this class always chooses the same way. Random tests override the protected methods
- * to vary the choices. Throughout, {@code m} is the specification's state, and the argument {@code OK} lets an
- * allocation succeed.
+ * to vary the choices.
+ *
+ * <p>To read the code:
+ *
+ * <ul>
+ *   <li>{@code m} is the specification's state, {@code mm} a process, and {@code va} a virtual page.
+ *   <li>{@code new SwapIn.Lookup(mm, va)} and its like only describe a step. They run nothing.
+ *   <li>A step's arguments also decide its luck: {@code OK} lets an allocation within the step succeed, and
+ *       {@code busy = false} means that no passing reference to the page gets in the way.
+ *   <li>{@link #first} returns the first of some steps that is enabled, or null. {@link #withFrames} finds free frames
+ *       for a step.
+ * </ul>
  */
 public class KernelGoals {
     /** Caches {@link #choicelessCallSteps} for each process. */
@@ -74,7 +84,7 @@ public class KernelGoals {
     /** The order of a single page. */
     private static final int ORDER_0 = 0;
 
-    /** Accepts the operations that the user allows. */
+    /** Accepts the <em>allowed</em> operations. The user can restrict a test to some kinds of operation. */
     private final Predicate<Op> allowed;
 
     /** Chooses a free page frame whenever a step needs one. */
@@ -87,6 +97,7 @@ public class KernelGoals {
     public KernelGoals(Bounds bounds, Predicate<Op> allowed) {
         this(
                 allowed,
+                // With a stride of 0, every search for a free frame or slot starts again at "first".
                 new Placement(bounds.pages(), /* first= */ 0, /* stride= */ 0),
                 new Placement(bounds.slots(), /* first= */ 0, /* stride= */ 0));
     }
@@ -115,8 +126,9 @@ public class KernelGoals {
     }
 
     /**
-     * Chooses the frames in which the cleanup stores data, within a block of tag storage that no longer holds tags.
-     * Returns indices into the block.
+     * Where the memory for tags is shared with data (<em>dynamic tag storage</em>), the cleanup stores data in each
+     * block of that memory, to test that the design gives the block back. Returns the frames to use, as indices into
+     * the block.
      */
     protected List<Integer> framesForData(int blockPages) {
         return List.of(0);
@@ -134,11 +146,11 @@ public class KernelGoals {
         Op access = write ? new Store(mm, va, /* data= */ 0) : new Load(mm, va);
         return m -> {
             boolean hasVma = m.alive(mm) && m.mm(mm).vmas().has(va);
-            // A guard returns null if it accepts the step. The access then needs no further fault.
-            if (!hasVma || access.guard(m) == null) {
+            // Without a VMA no fault can help, and once the access is enabled no fault is needed.
+            if (!hasVma || isEnabled(m, access)) {
                 return null;
             }
-            // A process that is in the middle of a call continues that first.
+            // If a call holds the mmap lock of the process, continue that call first.
             Op ownStep = m.mmapLocked(mm) ? callStep(m, mm) : fault(m, mm, va, write);
             // If the process has to wait, finish the work of others that blocks it.
             return ownStep == null ? finishingStep(m) : ownStep;
@@ -150,11 +162,13 @@ public class KernelGoals {
         Pte pte = m.mm(mm).ptes().get(va);
         Offset offset = m.mm(mm).vmas().at(va).offset();
         if (pte instanceof Pte.Present entry && entry.waits()) {
-            // The page is mapped, but still needs dynamic tag storage.
+            // The PTE is inaccessible until the page has storage for its tags. Make it accessible if the storage is
+            // there by now, and otherwise begin to reserve the storage.
             return first(m, new Storage.Map(mm, va), new Storage.Reserve(mm, va));
         }
         if (offset != null) {
-            // The VMA maps the shmem file.
+            // The VMA maps the shmem file. If the file has a page at this offset, map the page, or look it up in swap.
+            // If the file has a hole there, add a new page.
             return m.file().entries().has(offset)
                     ? first(m, new Shmem.Fault(mm, va, write), new Shmem.Lookup(mm, va))
                     : withFrames(m, ORDER_0, page -> new Shmem.Add(offset, page));
@@ -168,7 +182,8 @@ public class KernelGoals {
         if (pte instanceof Pte.Zero) {
             return withFrames(m, ORDER_0, page -> new ZeroPage.Cow(mm, va, page));
         }
-        // The page is present, so this is a write to a read-only PTE: reuse the page, or copy it.
+        // The page is present, so this is a write to a read-only PTE: reuse the page, whether a PTE or a PMD maps it,
+        // or else copy it.
         Op reuse = first(m, new Cow.Reuse(mm, va), new Pmd.Reuse(mm, va));
         return reuse != null ? reuse : withFrames(m, ORDER_0, page -> new Cow.Copy(mm, va, page, /* busy= */ false));
     }
@@ -196,12 +211,16 @@ public class KernelGoals {
             Op afterUnmap = first(m, writeOrDrop);
             return afterUnmap != null ? afterUnmap : atMapping(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
         }
-        // The folio is not isolated yet. If it cannot be, it may first need swap slots.
+        // The folio is not isolated yet. A write to swap that is in progress must end first. If no step applies, the
+        // folio is anonymous and not in the swap cache, and needs swap slots.
         Op isolate = first(m, new Reclaim.EndWriteback(head), new Reclaim.Isolate(head), new Pageout.Isolate(head));
         return isolate != null ? isolate : withSlots(m, folio.order(), slot -> new Reclaim.AddToSwap(head, slot));
     }
 
-    /** Begins swapoff for the page at an address, unless it is running, and brings that page back. */
+    /**
+     * Brings the swapped-out page at an address back by a swapoff. Begins a swapoff of its device unless a swapoff is
+     * running. Does not end the swapoff.
+     */
     public Goal swapoff(MmId mm, Va va) {
         return m -> {
             SlotId slot = m.alive(mm) ? slotAt(m, mm, va) : null;
@@ -246,8 +265,9 @@ public class KernelGoals {
                 }
             }
             // No slot has a step left, so end the swapoff of whichever device is in it.
-            return first(
-                    m, m.bounds().deviceIds().stream().map(Swapoff.Finish::new).toArray(Op[]::new));
+            Op[] finishSteps =
+                    m.bounds().deviceIds().stream().map(Swapoff.Finish::new).toArray(Op[]::new);
+            return first(m, finishSteps);
         };
     }
 
@@ -288,6 +308,7 @@ public class KernelGoals {
 
     /** Moves a folio to other frames. */
     public Goal migrate(Pfn page) {
+        // The step that copies the folio into free frames of the same order.
         Goal copy = m ->
                 m.free(page) ? null : withFrames(m, m.folio(page).order(), to -> new Migrate.Copy(m.head(page), to));
         // Unmap the folio, take the copy step a single time, and then finish the migration.
@@ -319,7 +340,8 @@ public class KernelGoals {
             }
         }
         for (Pfn head : m.folios().keys()) {
-            Op op = Finishing.isBusy(m.folio(head)) ? folioStep(m, head) : null;
+            boolean isLockedOrUnderWriteback = Finishing.isBusy(m.folio(head));
+            Op op = isLockedOrUnderWriteback ? folioStep(m, head) : null;
             if (op != null) {
                 return op;
             }
@@ -349,6 +371,7 @@ public class KernelGoals {
             op = withFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ false));
         }
         if (op == null) {
+            // Fork must copy a pinned page, instead of sharing it.
             op = withFrames(m, ORDER_0, page -> new ForkCopy(mm, page));
         }
         return op == null ? first(m, waysToGiveUp(mm)) : op;
@@ -377,8 +400,9 @@ public class KernelGoals {
     }
 
     /**
-     * Whether an operation is a later step of a call, and not its first step. A later step is rejected if no call is
-     * running, and its declaration says that it can end work in progress.
+     * Whether an operation is a later step of a call, and not its first step. Each kind of operation declares two
+     * things that show this: it can be rejected because no call is running, and it can bring work in progress to an
+     * end.
      */
     private static boolean continuesCall(OpKind kind) {
         return kind.ends() != Ends.NOTHING && kind.rejections().contains(Rejection.NO_SUCH_CALL);
@@ -391,6 +415,7 @@ public class KernelGoals {
 
     /** The steps that end a call without success: by a retry, a failed allocation or a signal. */
     private static Op[] waysToGiveUp(MmId mm) {
+        // A null page means that no page could be allocated.
         return new Op[] {
             new SwapIn.Retry(mm),
             new SwapIn.Read(mm, /* page= */ null, /* bypass= */ false),
@@ -406,7 +431,8 @@ public class KernelGoals {
             return first(m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
         }
         if (m.folio(head).copyUncommitted()) {
-            // The content is copied. Commit the migration if that would succeed, and else undo it.
+            // A destination exists, but has not replaced the folio yet. Commit the migration if that would succeed, and
+            // else undo it. apply() only computes the outcome, and does not change m.
             Op move = new Migrate.Move(head, /* busy= */ false);
             boolean canMove = move.apply(m).result().equals(Result.OK);
             return first(m, canMove ? move : new Migrate.Undo(head));
@@ -419,10 +445,15 @@ public class KernelGoals {
 
     // ---- choosing among steps
 
+    /** Whether the specification accepts the step. Its guard returns the reason for a rejection, or null. */
+    private static boolean isEnabled(Machine m, Op op) {
+        return op.guard(m) == null;
+    }
+
     /** The first of the steps that is enabled and allowed, or null. */
     protected final @Nullable Op first(Machine m, Op... steps) {
         for (Op op : steps) {
-            if (op.guard(m) == null && allowed.test(op)) {
+            if (isEnabled(m, op) && allowed.test(op)) {
                 return op;
             }
         }
@@ -448,7 +479,8 @@ public class KernelGoals {
             for (int index = 0; index < m.bounds().vas(); index++) {
                 Va va = Va.of(index);
                 Pfn page = space.page(va);
-                Op op = page != null && m.head(page).equals(head) ? first(m, step.apply(mm, va)) : null;
+                boolean refersToFolio = page != null && m.head(page).equals(head);
+                Op op = refersToFolio ? first(m, step.apply(mm, va)) : null;
                 if (op != null) {
                     return op;
                 }

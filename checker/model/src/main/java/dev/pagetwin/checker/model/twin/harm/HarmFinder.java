@@ -37,19 +37,31 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #findRisk}: nothing is lost yet, but a loss may follow. An example is a dirty page that is marked clean.
  * </ul>
  *
- * <p>Most sentences come from the invariants and monitors, each of which has a template for its effect. In a template,
- * <code>{0}</code> stands for the first part of the place of the violation and <code>{1}</code> for the rest. For the
- * place "A v0", they are the process A and the address v0. Without a <code>{1}</code>, <code>{0}</code> is the whole
- * place. A template may end in a consequence, which begins with {@link Harm.Event#SO}.
+ * <p>The result is a {@link Harm}: a sentence for the report, and the name of the <i>property</i> (the rule) that was
+ * violated. Two kinds of rule supply most sentences. An <i>invariant</i> judges a state, and a <i>monitor</i> judges
+ * the hardware events of a step, such as PTE writes and TLB flushes. Both record each violation in a {@link Checks}, as
+ * a <i>place</i>: a list of ids, such as the process A and the address v0.
+ *
+ * <p>Each rule has a <i>template</i> for its sentence, such as <code>the data that {0} stored at {1} is lost</code>.
+ * <code>{0}</code> stands for the first id of the place, and <code>{1}</code> for the rest. Without a <code>{1}</code>,
+ * <code>{0}</code> is the whole place. A template may end in a consequence, after the separator {@link Harm.Event#SO}.
+ *
+ * <p>Throughout, {@code before} is the state before the step, {@code after} is the implementation's state after the
+ * step, and {@code expected} is the specification's. An {@link Accounting} holds reference counts. {@link Stores}
+ * records which data and tags the processes have stored during the run.
  */
 final class HarmFinder {
     /** The property of a harm that no invariant names: the implementation must agree with the specification. */
     private static final String AGREEMENT = "Agreement";
 
-    /** Splits a template before and after each placeholder. */
+    /** Splits a template into text and placeholders. It matches the empty string before and after each placeholder. */
     private static final Pattern AROUND_PLACEHOLDER = Pattern.compile("(?=\\{[01]})|(?<=\\{[01]})");
 
-    /** A template that is true only if the process has itself stored content of one of these kinds at the address. */
+    /**
+     * A template that says that a process has stored something. It may be used only if the process really has.
+     *
+     * @param kinds what the process must have stored: data, tags, or either
+     */
     private record OwnStore(String template, Set<Kind> kinds) {}
 
     private static final Set<Kind> ANY_KIND = Set.of(Kind.values());
@@ -86,10 +98,9 @@ final class HarmFinder {
             Checks checks = new Checks();
             monitor.judge(before, events, checks);
             if (!checks.broken().isEmpty()) {
-                return fill(
-                        monitor.name(),
-                        monitor.rationale().harm(),
-                        checks.broken().get(0));
+                String template = monitor.rationale().harm();
+                Place firstPlace = checks.broken().get(0);
+                return fillTemplate(monitor.name(), template, firstPlace);
             }
         }
         Harm leak = findLeak(after, accounting);
@@ -109,7 +120,7 @@ final class HarmFinder {
             // risk() is the template for a violation that may lead to a loss. It is empty if there is no such danger.
             Place place = invariant.risk().isEmpty() ? null : firstViolation(invariant, after, accounting);
             if (place != null) {
-                return fill(invariant.name(), invariant.risk(), place);
+                return fillTemplate(invariant.name(), invariant.risk(), place);
             }
         }
         Harm risk = findWrongMapping(before, expected, after);
@@ -127,7 +138,10 @@ final class HarmFinder {
         return disagreement(step, " retries forever");
     }
 
-    /** The effect of violating one of the {@link Liveness} properties. */
+    /**
+     * The effect of violating a {@link Liveness} property. There are two: every call can finish, and all memory can be
+     * freed in the end.
+     */
     static Harm stalled(String property) {
         boolean hangs = property.equals(Liveness.CALLS_FINISH.property());
         return Harm.Event.of(property, hangs ? "a task hangs" : "memory leaks at teardown");
@@ -152,6 +166,7 @@ final class HarmFinder {
     /** The effect of a broken invariant, in the most specific words that the run's stores justify. */
     private static Harm harmOf(Invariant invariant, Place place, Machine m, Stores stores) {
         String name = invariant.name();
+        // Leaked tags and wrong reads have their own types of Harm, and need no template.
         if (name.equals(Harm.LeakedTags.PROPERTY)) {
             return new Harm.LeakedTags(name, place.toString());
         }
@@ -163,14 +178,14 @@ final class HarmFinder {
         }
         OwnStore ownStore = AFTER_OWN_STORE.get(name);
         if (ownStore != null && hasStoredAt(place, ownStore.kinds(), m, stores)) {
-            return fill(name, ownStore.template(), place);
+            return fillTemplate(name, ownStore.template(), place);
         }
-        return fill(name, invariant.harm(), place);
+        return fillTemplate(name, invariant.harm(), place);
     }
 
     /**
-     * Whether a store of one of these kinds has written the content that is expected at the place. A place is either a
-     * process and an address, or an offset in the shmem file.
+     * Whether the content that belongs at the place was written by a store of one of these kinds. Only two forms of
+     * place have content: a process with an address, and a pair that ends in an offset in the shmem file.
      */
     private static boolean hasStoredAt(Place place, Set<Kind> kinds, Machine m, Stores stores) {
         List<Object> parts = place.parts();
@@ -179,6 +194,8 @@ final class HarmFinder {
         }
         if (parts.get(0) instanceof MmId mm && parts.get(1) instanceof Va va) {
             boolean isMapped = m.mms().has(mm) && m.mm(mm).vmas().has(va);
+            // stored() is the content that the process should find there. explain() says whether a recorded store
+            // accounts for that content.
             return isMapped && stores.explain(kinds, mm, va, m.stored(mm, va));
         }
         // The ghost state is the specification's record of what user space has last stored.
@@ -191,6 +208,7 @@ final class HarmFinder {
     private static @Nullable Harm findWrongMapping(Machine before, Machine expected, Machine after) {
         for (MmId id : after.mms().keys()) {
             Mm actual = after.mm(id);
+            // A process that the specification lacks is compared with itself, which leaves only the PTE checks.
             Mm specified = expected.mms().has(id) ? expected.mm(id) : actual;
             for (Va va : actual.vmas().keys()) {
                 Vma vma = actual.vmas().at(va);
@@ -202,6 +220,7 @@ final class HarmFinder {
                     return disagreement("accesses by ", id, " to ", va, " are no longer tag-checked");
                 }
                 boolean wasPresent = before.mms().has(id) && before.mm(id).present(va) != null;
+                // A page that was in swap before the step may stay there. Only a new swap-out is wrong.
                 if (vma.locked() && wasPresent && pte instanceof Pte.Swap) {
                     return disagreement(id, " has mlocked ", va, ", but it is swapped out");
                 }
@@ -228,7 +247,8 @@ final class HarmFinder {
                 Pfn specified = folioOf(expected, expected.mm(id).ptes().get(va));
                 Pfn actual = folioOf(after, pte);
                 boolean mustBeDirty = specified != null && isDirty(expected, specified);
-                // A swap entry without a folio in the swap cache claims that the slot is up to date.
+                // If the PTE is a swap entry and no folio is in the swap cache, the implementation relies on the copy
+                // in swap. That amounts to treating the page as clean.
                 boolean countsAsClean = actual == null ? pte instanceof Pte.Swap : !isDirty(after, actual);
                 if (mustBeDirty && countsAsClean) {
                     boolean wasStoredByProcess =
@@ -243,7 +263,10 @@ final class HarmFinder {
         return null;
     }
 
-    /** The folio that holds a PTE's content, or null. */
+    /**
+     * The head page of the folio that holds a PTE's content: the mapped page, the page in the swap cache, or the page
+     * to which a migration entry will be remapped. Null if the content is not in memory.
+     */
     private static @Nullable Pfn folioOf(Machine m, @Nullable Pte pte) {
         Pfn page = null;
         if (pte instanceof Pte.Present entry) {
@@ -258,11 +281,12 @@ final class HarmFinder {
 
     /** Whether the folio, or any PTE that maps it, is dirty. */
     private static boolean isDirty(Machine m, Pfn head) {
-        return m.folio(head).dirty()
-                || m.entries(
-                                Pte.Present.class,
-                                e -> e.dirty() && m.head(e.page()).equals(head))
-                        > 0;
+        if (m.folio(head).dirty()) {
+            return true;
+        }
+        int dirtyPtes = m.entries(
+                Pte.Present.class, pte -> pte.dirty() && m.head(pte.page()).equals(head));
+        return dirtyPtes > 0;
     }
 
     /** Finds a folio that is wrongly free, wrongly clean, or left locked with no call in progress. */
@@ -271,6 +295,7 @@ final class HarmFinder {
         for (Pfn page : expected.folios().keys()) {
             Folio actual = after.folios().get(page);
             if (actual == null) {
+                // No folio starts at this frame. That is a risk only if the frame is free, not if it is a tail page.
                 if (after.free(page)) {
                     return disagreement("page frame ", page, " is freed while still in use");
                 }
@@ -303,8 +328,15 @@ final class HarmFinder {
         return null;
     }
 
-    /** Finds a page, swap slot or tag storage block that leaks because its count is too high. */
+    /**
+     * Finds a page, swap slot or tag storage block that leaks because its count is too high. A tag storage block is a
+     * group of frames that holds the tags of other pages.
+     *
+     * @param counted the implementation's counters
+     */
     private static @Nullable Harm findLeak(Machine m, Accounting counted) {
+        // The counts that follow from the state. The users of a slot are its swap entries, and the users of a tag
+        // storage block are the pages with tags in it.
         Accounting expected = Accounting.of(m);
         Id page = firstCountedTooHigh(expected.references(), counted.references());
         if (page != null) {
@@ -339,7 +371,7 @@ final class HarmFinder {
     }
 
     /** Puts the place of a violation into the template of its property; see the class comment. */
-    private static Harm fill(String property, String template, Place place) {
+    private static Harm fillTemplate(String property, String template, Place place) {
         String[] eventAndConsequence = template.split(Harm.Event.SO, 2);
         List<Object> parts = place.parts();
         boolean splitsPlace = template.contains("{1}") && parts.size() > 1;
