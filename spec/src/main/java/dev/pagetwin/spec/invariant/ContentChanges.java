@@ -30,7 +30,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * same mistake in both.
  *
  * <p>One instance checks one step, in two directions: what the step was asked to change has changed, and each change
- * has a cause in the step. Unchanged parts of a state are the same objects, so {@code ==} skips them.
+ * has a cause in the step. States are immutable and share their unchanged parts, so {@code ==} quickly finds a part
+ * that the step has not touched. {@code checks.expect(holds, location...)} records one check. {@code step.call(id)} is
+ * the system call that the step begins or continues in an address space.
  */
 final class ContentChanges {
     static final List<Invariant> ALL = List.of(Invariant.named("ContentChangesAsRequested")
@@ -59,10 +61,10 @@ final class ContentChanges {
     private void check() {
         if (access != null) {
             checkStore(access);
-        } else if (step.op() instanceof Dma dma) {
+        } else if (step.op() instanceof Dma dma) { // a device's write must reach the pinned page
             Pfn page = pinnedPage(dma);
             checks.expect(page != null && after.page(page).data() == dma.data(), dma.mm(), dma.va());
-        } else if (step.op() instanceof Punch punch) {
+        } else if (step.op() instanceof Punch punch) { // a hole punched in the shmem file must be empty
             checks.expect(!after.file().entries().has(punch.off()), punch.off());
         }
         after.mms().forEach(this::checkCall);
@@ -143,7 +145,7 @@ final class ContentChanges {
         if (old.ghost() == now.ghost()) {
             return;
         }
-        for (Va va : old.ghost().universe()) {
+        for (Va va : old.ghost().universe()) { // every address
             if (old.ghost().get(va) != now.ghost().get(va)) {
                 Content oldContent = privateContent(old, va);
                 Content content = privateContent(now, va);
@@ -181,8 +183,9 @@ final class ContentChanges {
                             && fork.child().equals(id));
             return parent != null && readsAlike(before.stored(parent, va), after.stored(id, va));
         }
-        int distance = MoveRanges.distance(move);
-        // The address is the source or the destination of the move. Find the source.
+        int distance = MoveRanges.distance(move); // the new address minus the old address
+        // va is either the source or the destination of a moved page, and from is that page's source. The destination
+        // must now have the content that the source had.
         Va from = va.isIn(move.to(), move.size()) ? va.plus(-distance) : va;
         return MoveRanges.isMoved(move, from)
                 && readsAlike(privateContent(before.mm(id), from), privateContent(after.mm(id), from.plus(distance)));
@@ -198,6 +201,7 @@ final class ContentChanges {
         // While next() is null, mremap is still unmapping its destination and any truncated tail.
         boolean isUnmappedByMremap =
                 call instanceof Call.Moving move && move.next() == null && MoveRanges.isUnmapped(move, va);
+        // ReplaceFolio is a step in which the program gives up the content of a whole folio's range.
         boolean isReplaced = step.op() instanceof ReplaceFolio replace
                 && replace.mm().equals(id)
                 && va.isIn(replace.va(), 1 << replace.order());
@@ -206,16 +210,16 @@ final class ContentChanges {
 
     /** Whether this step is a {@code MADV_FREE} that covers the address. */
     private boolean isAdvisedFree(MmId id, Va va) {
-        if (step.op() instanceof Batch.Free advice && advice.mm().equals(id)) {
+        if (step.op() instanceof Batch.Free advice && advice.mm().equals(id)) { // on a whole large folio
             Pfn page = before.mm(id).page(advice.va());
             return page != null && va.isIn(advice.va(), before.pagesOf(page).size());
         }
-        return step.op() instanceof LazyFree.Mark advice
+        return step.op() instanceof LazyFree.Mark advice // on one page
                 && advice.mm().equals(id)
                 && advice.va().equals(va);
     }
 
-    /** The page that a device may write to, or null. */
+    /** The page that is pinned for writing at the DMA's address, or null if there is none. */
     private @Nullable Pfn pinnedPage(Dma dma) {
         PinnedPage pin = before.alive(dma.mm()) ? before.mm(dma.mm()).pins().get(dma.va()) : null;
         return pin != null && pin.write() ? pin.page() : null;

@@ -30,12 +30,14 @@ import java.util.Objects;
  * up would satisfy every invariant of states.
  *
  * <p>A folio is <em>held</em> if a pin or a call in progress has a reference on it. The argument {@code busy} of an
- * operation injects such a reference, and an {@link Op.Alloc} argument injects a failed allocation.
+ * operation simulates one more reference of that kind, and an {@link Op.Alloc} argument makes the {@code nth}
+ * allocation fail. A <em>call</em> is a system call or fault that takes several steps.
+ * {@code checks.expect(holds, location...)} records one check.
  */
 final class FailureInvariants {
     static final List<Invariant> ALL = List.of(
-            // A step must not take a folio from a holder, who may still use it. And a step that could give up without a
-            // cause might do so forever.
+            // A step that frees, moves or splits a held folio would harm the holder, who may still use it. A step that
+            // could give up without a cause might give up every time, so that the kernel made no progress.
             Invariant.named("StepGivesUpOnConflict")
                     .says(
                             "Taking a folio away fails exactly if it is in use or an allocation fails, and a fault retries only if its PTEs no longer match its folio.")
@@ -60,12 +62,12 @@ final class FailureInvariants {
             checks.expect(step.failed() == (move.busy() || isMappedOrHeld(m, move.page())), move.page());
         } else if (op instanceof Split split) {
             checks.expect(step.failed() == (split.busy() || isMappedOrHeld(m, split.page())), split.page());
-        } else if (op instanceof Ksm.Protect merge) {
+        } else if (op instanceof Ksm.Protect merge) { // KSM and collapse work on mapped pages, so only holders count
             checks.expect(
                     step.failed() == (merge.busy() || mapsHeldPage(m, merge.mm(), merge.va(), /* len= */ 1)),
                     merge.mm(),
                     merge.va());
-        } else if (op instanceof Collapse collapse && collapse.page() != null) {
+        } else if (op instanceof Collapse collapse && collapse.page() != null) { // null: its allocation fails
             boolean isHeld = mapsHeldPage(m, collapse.mm(), collapse.va(), 1 << collapse.order());
             checks.expect(step.failed() == (collapse.busy() || isHeld), collapse.mm(), collapse.va());
         } else if (op instanceof LazyFree.Discard discard) {
@@ -83,6 +85,7 @@ final class FailureInvariants {
         Pfn page = step.before().alive(mm) ? step.before().mm(mm).page(va) : null;
         if (page != null) {
             boolean isHeld = busy || isHeld(step.before(), page);
+            // A failure needs a cause: the page is held, or it is dirty. A success needs a page that is not held.
             if (step.failed()) {
                 checks.expect(
                         isHeld || ReclaimInvariants.dirtyPages(step.after()).get(page.index()), mm, va);
@@ -108,7 +111,7 @@ final class FailureInvariants {
     /** Whether a device or a call in progress has a reference on the page's folio. */
     static boolean isHeld(Machine m, Pfn page) {
         return m.pinsOfFolio(page) > 0
-                || m.pagesOf(page).stream().anyMatch(subpage -> m.mms().any(mm -> mm.holds(subpage) > 0));
+                || m.pagesOf(page).stream().anyMatch(subpage -> m.mms().any(mm -> mm.holds(subpage) > 0)); // by a call
     }
 
     /**
@@ -156,8 +159,9 @@ final class FailureInvariants {
     }
 
     /**
-     * A failed reservation of tag storage must report its cause, and is retried only if the block was busy, at most
-     * {@link Storage#TRIES} times in all.
+     * A fault reserves the memory for a folio's tags block by block. If taking a block fails, the errno must fit the
+     * cause. The fault must then end, unless the block was busy: a busy block is tried {@link Storage#TRIES} times in
+     * all.
      */
     private static void checkReservation(TakenStep step, Checks checks) {
         if (step.op() instanceof Storage.Fail fail && step.call(fail.mm()) instanceof Call.Reserving call) {
@@ -171,6 +175,8 @@ final class FailureInvariants {
             int tries = call.tries() + 1;
             boolean retries = fail.why() == Storage.Why.BUSY && tries < Storage.TRIES;
             Call retriedCall = new Call.Reserving(call.va(), call.page(), call.next(), tries, call.allocating());
+            // After a retry the call in progress must be the same, with one more try counted. Otherwise it must be
+            // gone.
             checks.expect(isReported && Objects.equals(next, retries ? retriedCall : null), fail.mm());
         }
     }
@@ -216,6 +222,7 @@ final class FailureInvariants {
         }
         List<Pfn> pagesToMap = m.mappingsOfFolio(page) == 0 ? m.pagesOf(page) : List.of(page);
         for (Pfn subpage : pagesToMap) {
+            // Each page needs its swap entry as far from the faulting address as the page is from the faulting page.
             int distance = subpage.index() - page.index();
             int index = fault.va().index() + distance;
             if (index < 0 || index >= m.bounds().vas()) {

@@ -29,7 +29,8 @@ import java.util.List;
  * checked for them.
  *
  * <p>In the rules, {@code m} is the state, and {@code checks.expect(holds, location...)} records one check.
- * {@code accounting} has the reference counts and map counts.
+ * {@code accounting} has the reference counts and map counts. {@code folio.cached()} means "in the swap cache",
+ * {@code folio.to()} is the destination of a migration, and {@code m.file()} is the model's one shmem file.
  */
 final class StructureInvariants {
     private static final KernelCheck MODEL_ONLY = KernelCheck.none("it describes the model's representation");
@@ -59,7 +60,8 @@ final class StructureInvariants {
                     .checkedBy((m, accounting, checks) ->
                             m.mms().forEach((id, mm) -> checkAddressSpace(m, id, mm, checks))),
 
-            // The PTEs of a contpte block share one access flag, so only the age of a whole folio is reliable.
+            // Hardware may set the access flag in any PTE of a contpte block, a group of PTEs with one TLB entry. So
+            // the model calls a PTE old only if all PTEs of its folio in that address space are old.
             Invariant.named("FolioPtesAgeTogether")
                     .says("If one PTE of a folio is certainly old, so are the others in its address space.")
                     .onKernels(MODEL_ONLY)
@@ -124,6 +126,7 @@ final class StructureInvariants {
         if (folio.writeback() && !(folio.cached() && mayBeUnderWriteback)) {
             return false;
         }
+        // A lazyfree folio is never in the swap cache, and a KSM page is never large.
         return !(folio.lazyFree() && folio.cached()) && !(folio.ksm() && folio.large());
     }
 
@@ -136,7 +139,7 @@ final class StructureInvariants {
         for (int i = 0; i < folio.pages(); i++) {
             Pfn page = head.plus(i);
             boolean isMapped = accounting.mappings().at(page) > 0;
-            boolean isInTwoFolios = i > 0 && m.folios().has(page);
+            boolean isInTwoFolios = i > 0 && m.folios().has(page); // a tail page is also the head of a folio
             // installs(): a swap fault is about to map the page.
             boolean hasNoOwner = !isMapped && !m.installs(page);
             boolean isWronglyExclusive = m.page(page).exclusive()
@@ -149,9 +152,10 @@ final class StructureInvariants {
     }
 
     /**
-     * Whether the slot is consistent. Its data is on the device only while it is in use and has no swap cache page.
-     * Only then may it hold data, or be <em>claimed</em>, that is, be read by a fault that bypasses the swap cache. A
-     * slot may wait in the swap slot cache only if that cache is configured and no swapoff is running.
+     * Whether the slot is consistent. A slot that is unused, or has a page in the swap cache, must have no data of its
+     * own. Nor may it be <em>claimed</em>, which means that a fault is reading it without the swap cache. A slot may
+     * wait in the swap slot cache, the list of slots about to be freed, only if that cache is configured and no swapoff
+     * is running.
      */
     private static boolean slotFits(Machine m, SlotId id, Slot slot) {
         boolean dataIsOnDevice = slot.state() == SlotState.IN_USE && m.cachedAt(id) == null;
@@ -161,7 +165,10 @@ final class StructureInvariants {
         return slot.state() != SlotState.IN_SLOT_CACHE || (m.bounds().profile().slotCache() && !m.swapoffRunning());
     }
 
-    /** Checks the PMD mappings (leaves), and that exactly the private pages have expected content (a ghost). */
+    /**
+     * Checks that each PMD mapping (a <em>leaf</em>) has the PMD size and is aligned. Also checks that exactly the
+     * private pages have a <em>ghost</em>: the model's record of the content that the program expects there.
+     */
     private static void checkAddressSpace(Machine m, MmId id, Mm mm, Checks checks) {
         int order = m.bounds().order();
         mm.leaves()
@@ -174,6 +181,7 @@ final class StructureInvariants {
         for (Va va : m.bounds().vaIds()) {
             boolean isPrivate = (mm.vmas().has(va) || mm.ptes().has(va)) && m.offset(id, va) == null;
             if (isPrivate || mm.ghost().has(va)) {
+                // If either is true, both must be. An address with neither is not recorded as a check.
                 checks.expect(isPrivate && mm.ghost().has(va), id, va);
             }
         }
@@ -210,14 +218,14 @@ final class StructureInvariants {
         m.pages().forEach((id, page) -> {
             SlotId slot = m.slotOf(id);
             if (!page.tagged()) {
-                checks.expect(page.tags().isZero(), id);
+                checks.expect(page.tags().isZero(), id); // an untagged page holds no tags
             } else if (slot != null && !dirty.get(id.index()) && needsSavedTags(m, id, slot)) {
-                Tags saved = m.tagStore().saved().get(slot);
+                Tags saved = m.tagStore().saved().get(slot); // all-zero tags need not be saved
                 checks.expect(saved == null ? page.tags().isZero() : page.tags().equals(saved), id);
             }
             if (page.reserved()) {
-                // A page reserves tag storage only if that is managed dynamically. With Claim.ALWAYS, tag storage is
-                // set aside at boot, and no page reserves any.
+                // A page may reserve memory for its tags only if the kernel hands that memory out on demand (managed).
+                // With Claim.ALWAYS all of it is set aside at boot, so no page reserves any.
                 boolean isReservable = m.managed() && m.bounds().profile().claim() != Profile.Claim.ALWAYS;
                 checks.expect(isReservable && m.taggable(id), id);
             }

@@ -31,11 +31,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Checks that PTEs follow their VMAs, and that VMAs follow the program's calls. The model stores a VMA's attributes
- * once for each page.
+ * once for each page. {@code checks.expect(holds, location...)} records one check of the state {@code m}.
  *
  * <p>For the second invariant, each system call is translated to a {@link Request}: a range, and the VMA that each page
- * of it must have afterwards. The translation uses none of the operations' code, so that the two cannot share a
- * mistake.
+ * of it must have afterwards. The translation uses none of the operations' code, so they cannot share a mistake.
+ * {@code onKernels} says why an invariant cannot also be checked on a real kernel.
  */
 final class VmaInvariants {
     static final List<Invariant> ALL = List.of(
@@ -63,7 +63,7 @@ final class VmaInvariants {
         if (call instanceof Call.Protecting protecting) {
             return va.isBetween(protecting.next(), protecting.last());
         }
-        if (call instanceof Call.Zapping zapping) {
+        if (call instanceof Call.Zapping zapping) { // an unmap; MADV_DONTNEED changes no VMA
             return zapping.reason() != ZapReason.DONTNEED && va.isBetween(zapping.first(), zapping.last());
         }
         // While next() is null, mremap is still unmapping its destination and any truncated tail.
@@ -76,13 +76,13 @@ final class VmaInvariants {
      */
     private static boolean matchesVma(Machine m, Pte pte, Vma vma) {
         boolean mapsShmem = pte instanceof Pte.Present present && m.file().holds(present.page());
-        if (!(pte instanceof Pte.Migration) && mapsShmem != vma.shared()) {
+        if (!(pte instanceof Pte.Migration) && mapsShmem != vma.shared()) { // its page may have left the file
             return false;
         }
-        if (!(pte instanceof Pte.Mapped entry)) {
+        if (!(pte instanceof Pte.Mapped entry)) { // a swap or migration entry has no permissions to compare
             return true;
         }
-        boolean waitsForStorage = pte instanceof Pte.Present present && present.waits();
+        boolean waitsForStorage = pte instanceof Pte.Present present && present.waits(); // PROT_NONE for now
         return entry.tagged() == vma.mte()
                 && (entry.prot().readable() || waitsForStorage) == vma.prot().readable()
                 && (!entry.prot().writable() || vma.prot().writable());
@@ -108,7 +108,7 @@ final class VmaInvariants {
                 Call.Moving rollback =
                         new Call.Moving(move.to(), move.size(), move.from(), move.len(), null, /* back= */ true);
                 checkMove(id, old, now, step.failed() ? rollback : move, checks);
-            } else if (ownRequest != null || old == null || old.vmas() != now.vmas()) {
+            } else if (ownRequest != null || old == null || old.vmas() != now.vmas()) { // same object: no change
                 checkEachPage(id, old, now, ownRequest, checks);
             }
         });
@@ -120,13 +120,13 @@ final class VmaInvariants {
      */
     private static void checkEachPage(MmId id, @Nullable Mm old, Mm now, @Nullable Request request, Checks checks) {
         for (Va va : now.vmas().universe()) {
-            Vma oldVma = old == null || now.exiting() ? null : old.vmas().get(va);
+            Vma oldVma = old == null || now.exiting() ? null : old.vmas().get(va); // exit leaves no VMA
             Vma newVma = now.vmas().get(va);
             if (request != null && va.isIn(request.first(), request.len())) {
                 int pagesIntoRange = va.index() - request.first().index();
                 checks.expect(Objects.equals(request.change().apply(oldVma, pagesIntoRange), newVma), id, va);
             } else if (!Objects.equals(oldVma, newVma)) {
-                // Pages outside the request are not counted as checks unless they fail.
+                // A page outside the request has changed. Unchanged pages are not recorded as passed checks.
                 checks.expect(false, id, va);
             }
         }
@@ -141,11 +141,11 @@ final class VmaInvariants {
         for (Va va : now.vmas().universe()) {
             boolean isSource = va.isIn(move.from(), move.len());
             boolean isTarget = va.isIn(move.to(), move.size());
-            Vma expected = isSource ? null : old.vmas().get(va);
+            Vma expected = isSource ? null : old.vmas().get(va); // at the end the source has no VMA
             if (isTarget && !move.back() && source != null) {
                 expected = advancedBy(source, va.index() - move.to().index());
             }
-            if (now.call() == null || (!isSource && !isTarget)) {
+            if (now.call() == null || (!isSource && !isTarget)) { // the call has ended, or the page is not involved
                 checks.expect(Objects.equals(expected, now.vmas().get(va)), id, va);
             }
         }
@@ -200,7 +200,7 @@ final class VmaInvariants {
                     call.len(),
                     old -> new Vma(
                             call.prot(),
-                            call.mte() || old.mte(),
+                            call.mte() || old.mte(), // mprotect cannot clear VM_MTE
                             old.offset(),
                             old.locked(),
                             old.dontCopy(),
@@ -232,7 +232,7 @@ final class VmaInvariants {
         return new Vma(vma.prot(), vma.mte(), vma.offset(), locked, vma.dontCopy(), vma.wipeOnFork());
     }
 
-    private static Vma withAdvice(Vma vma, ForkAdvice advice) {
+    private static Vma withAdvice(Vma vma, ForkAdvice advice) { // each advice sets or clears one of two flags
         boolean dontCopy = advice == ForkAdvice.DONTFORK || (vma.dontCopy() && advice != ForkAdvice.DOFORK);
         boolean wipe = advice == ForkAdvice.WIPEONFORK || (vma.wipeOnFork() && advice != ForkAdvice.KEEPONFORK);
         return new Vma(vma.prot(), vma.mte(), vma.offset(), vma.locked(), dontCopy, wipe);

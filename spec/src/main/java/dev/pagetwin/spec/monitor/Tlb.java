@@ -15,17 +15,19 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks the {@link MmuRule}s about TLB flushes, one {@link MmuEvent} at a time. It assumes the worst: TLBs and walk
- * caches hold every valid entry, whether or not an access has loaded it.
+ * Checks the {@link MmuRule}s about TLB flushes on the recorded events of a kernel run, one at a time. It assumes the
+ * worst: TLBs and walk caches hold every valid entry, whether or not an access has loaded it.
  *
  * <ol>
- *   <li>A store that replaces a valid entry leaves a {@link StaleTranslation}. A run starts with none.
+ *   <li>A store that replaces a valid entry leaves a {@link StaleTranslation}: the old value, which a TLB may hold.
  *   <li>A complete flush ({@code DSB}, {@code TLBI}, {@code DSB}) retires that translation.
  *   <li>Until then, it is a violation to install a conflicting entry, to reuse the frame, or to return to user space.
  * </ol>
  *
  * <p>A {@link Descriptor} is a valid page table entry, an ASID identifies an address space, and a {@link Breach} is a
- * violation of a rule. An {@link Exemption} is a departure from a rule that the checks can be told to accept.
+ * violation of a rule. An {@link Exemption} is a departure from a rule that the checks can be told to accept. A stale
+ * translation is {@code restored} once the page table has an equivalent value again, which makes it harmless. A
+ * <em>contiguous block</em> is a group of PTEs with {@code PTE_CONT}, which share one TLB entry.
  */
 final class Tlb {
 
@@ -42,7 +44,7 @@ final class Tlb {
     /** The threads that have ever returned to user space. All others are taken for kernel threads. */
     private final Set<Long> userThreads = new HashSet<>();
 
-    /** Violations that are harmless if their address space is being torn down. A later event decides. */
+    /** Suspected violations: they are harmless if their address space is being torn down, which only later shows. */
     private final SuspectedBreaches suspects;
 
     private final DirtyBitChecks dirtyBits;
@@ -61,35 +63,35 @@ final class Tlb {
     void apply(MmuEvent event) {
         if (event instanceof Stored store) {
             store(store);
-        } else if (event instanceof Invalidated tlbi) {
+        } else if (event instanceof Invalidated tlbi) { // a TLBI instruction
             staleByAsid.values().forEach(space -> space.invalidate(tlbi));
             // A kernel that flushes the address is not tearing its address space down, so the violation counts.
             suspects.confirm(
                     tlbi.asid(), breach -> tlbi.flushesByAddress(breach.store().entry()));
-        } else if (event instanceof Barrier dsb) {
+        } else if (event instanceof Barrier dsb) { // a DSB, which may complete a flush
             retire(dsb, stale -> stale.applyBarrier(dsb));
-        } else if (event instanceof Filled fill) {
+        } else if (event instanceof Filled fill) { // a frame gets new content
             checkReuse(fill, fill.frame(), /* frames= */ 1);
-        } else if (event instanceof MmuEvent.Recycled pages) {
+        } else if (event instanceof MmuEvent.Recycled pages) { // frames are freed or allocated
             checkReuse(pages, pages.frame(), pages.frames());
-        } else if (event instanceof MmuEvent.Revoking call) {
+        } else if (event instanceof MmuEvent.Revoking call) { // a call such as munmap begins
             revokingCalls.begin(call, this::staleIn);
         } else if (event instanceof MmuEvent.Placeholder change) {
             changePlaceholder(change);
-        } else if (event instanceof Returned returned) {
+        } else if (event instanceof Returned returned) { // a thread returns to user space
             revokingCalls.end(returned, this::staleIn);
             leaveKernel(returned);
-        } else if (event instanceof MmuEvent.Idle idle) {
+        } else if (event instanceof MmuEvent.Idle idle) { // no thread can run
             staleByAsid.values().forEach(space -> space.idle(idle));
-        } else if (event instanceof MmuEvent.Ended ended) {
+        } else if (event instanceof MmuEvent.Ended ended) { // an address space ends
             suspects.settle(ended.asid());
         }
     }
 
     /** Records the old entry as stale, and checks the new entry against the stale translations near it. */
     private void store(Stored store) {
-        Descriptor was = store.was();
-        Descriptor now = store.now();
+        Descriptor was = store.was(); // null if the entry was invalid
+        Descriptor now = store.now(); // null if the entry becomes invalid
         dirtyBits.check(store);
         if (was != null && !isHarmlessInTlb(was, now)) {
             staleByAsid
@@ -98,7 +100,7 @@ final class Tlb {
             threadsOwingFlush.add(store.thread());
         }
         if (now != null) {
-            List<StaleTranslation> near = staleNear(store.entry());
+            List<StaleTranslation> near = staleNear(store.entry()); // those that may overlap the entry
             for (StaleTranslation stale : near) {
                 boolean isEarlierValueOfEntry =
                         stale.store != store && stale.store.entry().equals(store.entry());
@@ -106,11 +108,11 @@ final class Tlb {
                     noteNewEntry(stale, store, now);
                 }
             }
-            // This only counts for coverage. noteNewEntry reports the violations of the rule.
+            // Record that this store has put the rule to the test. noteNewEntry reports the rule's violations.
             if (was == null && now.contiguous()) {
                 checks.countReached(MmuRule.BLOCK_FLUSHED_BEFORE_SET);
             }
-            checks.expect(MmuRule.BREAK_BEFORE_MAKE, findConflict(near, store, now));
+            checks.expect(MmuRule.BREAK_BEFORE_MAKE, findConflict(near, store, now)); // null means no violation
         }
     }
 
@@ -130,9 +132,10 @@ final class Tlb {
 
     /** Updates a stale translation whose page table entry gets a valid descriptor again. */
     private void noteNewEntry(StaleTranslation stale, Stored store, Descriptor now) {
+        // Whether the thread has cleared a contiguous block, and now sets it again without a flush in between.
         boolean setAgain = stale.isSetAgainBy(store.thread(), now);
-        // A cleared contiguous block may get new permissions before its flush, if that exemption is granted. The old
-        // translation then stays stale, whatever is stored later, until the flush comes.
+        // The exemption accepts that. The old translation then stays stale until the flush, whatever is stored later,
+        // so stale.setAgain records the latest store instead of marking the translation as restored.
         if ((setAgain && checks.exempts(Exemption.LATE_BLOCK_FLUSH)) || stale.setAgain != null) {
             stale.setAgain = store;
             return;

@@ -19,13 +19,13 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Parses {@code features.txt}, and generates a {@link Preset} for any combination of its features. The first comment of
- * that file describes the format.
+ * Parses {@code features.txt}, and generates a {@link Preset} (the sizes and enabled operations of a small model) for
+ * any combination of its features. The file has a section for each <em>feature</em>, such as swap, and for each
+ * <em>part</em>, a piece that features share. A feature or part is <em>present</em> if the preset includes it.
  *
- * <p>The file has a section for each <em>feature</em>, such as swap, and for each <em>part</em>, a piece that several
- * features share. A line such as {@code off mmap len!=1 if !LARGE} is a {@link Rule} with a key, items and conditions.
- * To generate a preset, this class finds the features and parts that are <em>present</em>, and applies the rules whose
- * conditions hold for them.
+ * <p>Most lines are {@link Rule}s. In {@code off mmap len!=1 if !LARGE}, the key is {@code off}, the one item is
+ * {@code mmap len!=1}, and the condition is that the part LARGE is absent. The key {@code uses} makes more parts
+ * present, {@code size} sets bounds, {@code set} sets options, and {@code on} and {@code off} switch operations.
  */
 final class FeatureTable {
     static final String FILE = "features.txt";
@@ -62,7 +62,7 @@ final class FeatureTable {
     /** For each pair of features that cannot be combined, the reason. */
     private final Map<Set<String>, String> conflicts = new HashMap<>();
 
-    private final Set<String> defined = new HashSet<>(Set.of(MANY));
+    private final Set<String> defined = new HashSet<>(Set.of(MANY)); // the names of all features and parts
     /** The names that lines refer to. Each must also be defined by a section. */
     private final Set<String> mentioned = new TreeSet<>();
 
@@ -88,7 +88,7 @@ final class FeatureTable {
     private void add(String line) {
         String[] words = SPACES.split(line.strip(), 2);
         switch (words[0]) {
-            case "triples" -> {
+            case "triples" -> { // triples a+b+c, d+e+f
                 for (String triple : words[1].split(", ")) {
                     List<String> names = List.of(triple.split("\\+"));
                     mentioned.addAll(names);
@@ -97,9 +97,9 @@ final class FeatureTable {
             }
             case "part" -> beginSection(words[1]);
             case "feature" -> {
-                String[] nameAndAbout = SPACES.split(words[1], 2);
+                String[] nameAndAbout = SPACES.split(words[1], 2); // feature NAME description
                 beginSection(nameAndAbout[0]);
-                features.put(section, new Feature(section, nameAndAbout[1], ""));
+                features.put(section, new Feature(section, nameAndAbout[1], "")); // a "needs" line fills in the ""
             }
             case "needs" -> features.computeIfPresent(section, (name, old) -> new Feature(name, old.about(), words[1]));
             case "never" -> {
@@ -126,7 +126,7 @@ final class FeatureTable {
                 case "uses" -> mentioned.add(item);
                 case "size" -> requireKnown(SIZES, item.split("=")[0], "bound");
                 case "set" -> requireKnown(OPTIONS, item, "option");
-                case "on", "off" -> TableText.operation(item);
+                case "on", "off" -> TableText.operation(item); // throws if the item names no operation
                 default ->
                     throw new IllegalArgumentException(
                             "found " + key + ", expected needs, uses, size, set, on, off or never");
@@ -134,7 +134,7 @@ final class FeatureTable {
         }
         List<String> conditions = new ArrayList<>(List.of(section));
         if (itemsAndConditions.length > 1) {
-            conditions.addAll(List.of(itemsAndConditions[1].split(" ")));
+            conditions.addAll(List.of(itemsAndConditions[1].split(" "))); // such as "A B|C !D", which mentions A to D
             mentioned.addAll(List.of(itemsAndConditions[1].replace("!", "").split("[ |]")));
         }
         rules.add(new Rule(key, items, conditions));
@@ -166,11 +166,11 @@ final class FeatureTable {
         Bounds bounds = bounds(items("size", present), profile(items("set", present)));
         List<String> off = items("off", present); // whole operations, or argument values such as "mmap len=2"
         Set<String> enabled = new HashSet<>(items("on", present));
-        off.forEach(enabled::remove);
+        off.forEach(enabled::remove); // removes only the items that name a whole operation
 
         Set<String> paths = enabled.stream()
-                .map(name -> TableText.operation(name).path())
-                .filter(Preset.MORE::contains) // the core paths are always on
+                .map(name -> TableText.operation(name).path()) // the path of reclaim.unmap is reclaim
+                .filter(Preset.MORE::contains) // keep the optional paths; all others are always on
                 .collect(Collectors.toUnmodifiableSet());
         Preset unrestricted =
                 new Preset(String.join("+", names), String.join(" with ", names), bounds, paths, Set.of());
@@ -182,14 +182,14 @@ final class FeatureTable {
             }
         }
         for (String item : off) {
-            if (enabled.contains(TableText.operation(item).name())) {
+            if (enabled.contains(TableText.operation(item).name())) { // the item disables only some argument values
                 disabled.addAll(TableText.disabled(item, bounds));
             }
         }
         return new Preset(unrestricted.name(), unrestricted.theme(), bounds, paths, Set.copyOf(disabled));
     }
 
-    /** The features and the parts that they use. {@code uses} lines without an {@code if} are applied first. */
+    /** The features and the parts that they use. Unconditional {@code uses} lines go first: others may test them. */
     private Set<String> withParts(List<String> names) {
         Set<String> present = new HashSet<>(names);
         present.add(BASE);
@@ -228,7 +228,7 @@ final class FeatureTable {
             size.merge(nameAndValue[0], Integer.parseInt(nameAndValue[1]), Math::max);
         }
         int pages = size.getOrDefault("pages", 1);
-        int tagPages = size.getOrDefault("tag-pages", 0);
+        int tagPages = size.getOrDefault("tag-pages", 0); // frames of tag storage, which follow the data frames
         List<Region> regions =
                 tagPages == 0 ? List.of() : List.of(new Region(0, pages, pages, tagPages, tagPages, PresetTable.RATIO));
         return new Bounds(

@@ -28,13 +28,13 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One virtual page of one process in a state of the model. Its predicates tell whether a <em>feature</em>, such as fork
- * or swap, is acting on the page. {@link Meeting} uses them to confirm that a preset which combines features reaches a
- * state in which they all act on one page.
+ * One virtual page {@code va} of the process {@code mm} in the model state {@code m}. The predicates tell whether a
+ * <em>feature</em>, such as fork or swap, is acting on the page. A <em>preset</em> is a small model with a few features
+ * enabled, and {@link Meeting} uses the predicates to confirm that they can all act on one page at once.
  *
- * <p>A state does not record the steps that led to it. So some predicates infer an earlier step from the restrictions
- * in {@code features.txt}; {@link #isMoved} is an example. Others ask whether a step can be taken now. An operation's
- * {@code guard} returns the reason to reject it, so null means that it can be taken.
+ * <p>A state does not record the steps that led to it. So some predicates infer an earlier step from what the presets
+ * forbid; {@link #isMoved} is an example. Others ask whether a step can be taken now, by {@code guard(m) == null}: an
+ * operation's guard returns the reason to reject it. {@code call()} is the system call or fault in progress.
  */
 record UserPage(Machine m, MmId mm, Va va) {
     Mm space() {
@@ -48,7 +48,7 @@ record UserPage(Machine m, MmId mm, Va va) {
 
     @Nullable
     Offset offset() {
-        return m.offset(mm, va);
+        return m.offset(mm, va); // the page's offset in the shmem file, or null for a private page
     }
 
     /**
@@ -102,14 +102,14 @@ record UserPage(Machine m, MmId mm, Va va) {
         return vma != null && test.test(vma);
     }
 
-    /** Whether the page has tag storage reserved, waits for a reservation, or lies in a tag storage block. */
+    /** Whether memory for the page's tags is reserved or awaited, or its frame is itself such memory, lent to data. */
     boolean usesTagStorage() {
         Pfn frame = frame();
         boolean waits = pte() instanceof Pte.Present entry && entry.waits();
         return waits || (frame != null && (m.page(frame).reserved() || m.blockAround(frame) != null));
     }
 
-    /** Whether the PTEs of the page's contpte block map one folio in order, and differ only in dirty and young. */
+    /** Whether the page's aligned group of PTEs could be a contpte block: it maps one whole folio, in order, alike. */
     boolean isInWholeBlock() {
         int size = m.bounds().contPtes();
         Va start = Va.of(va.index() / size * size); // rounded down to the block
@@ -117,7 +117,7 @@ record UserPage(Machine m, MmId mm, Va va) {
         if (first == null || !m.bounds().inRange(start, size)) {
             return false;
         }
-        List<Pfn> frames = m.pagesOf(first.page());
+        List<Pfn> frames = m.pagesOf(first.page()); // unmarked() below ignores the dirty and young bits
         return frames.size() == size
                 && IntStream.range(0, size)
                         .allMatch(i -> space().ptes().get(start.plus(i)) instanceof Pte.Present entry
@@ -169,8 +169,8 @@ record UserPage(Machine m, MmId mm, Va va) {
         boolean zapsNext =
                 space().call() instanceof Call.Zapping call && call.first().equals(va) && !space().exiting();
         return zapsNext
-                || (offset != null && new Punch(offset).guard(m) == null)
-                || (vmaIs(Vma::locked) && !m.mmapLocked(mm));
+                || (offset != null && new Punch(offset).guard(m) == null) // a hole can be punched in the file here
+                || (vmaIs(Vma::locked) && !m.mmapLocked(mm)); // a munmap of this mlocked page can begin
     }
 
     boolean isInSwapoff() {
@@ -184,14 +184,14 @@ record UserPage(Machine m, MmId mm, Va va) {
      */
     boolean isIsolatedForSplit() {
         Pfn frame = frame();
-        return frame != null && isIsolated(frame) && isIsolated(Pfn.of(frame.index() ^ 1));
+        return frame != null && isIsolated(frame) && isIsolated(Pfn.of(frame.index() ^ 1)); // ^ 1 gives the buddy
     }
 
     private boolean isIsolated(Pfn frame) {
-        return frame.index() < m.bounds().pages()
+        return frame.index() < m.bounds().pages() // the buddy may lie beyond the last frame
                 && !m.free(frame)
                 && m.folio(frame).lock() == FolioLock.MIGRATION
-                && m.folio(frame).to() == null;
+                && m.folio(frame).to() == null; // no migration destination
     }
 
     /** Whether the page is a KSM page, or is a pinned page that KSM can try to merge in the next step. */
@@ -199,7 +199,7 @@ record UserPage(Machine m, MmId mm, Va va) {
         return folioIs(Folio::ksm) || (isPinned() && new Ksm.Protect(mm, va, /* busy= */ false).guard(m) == null);
     }
 
-    /** Whether khugepaged has locked or collapsed the page. Presets with collapse have no other large folios. */
+    /** Whether khugepaged has locked or collapsed the page. In its presets only a collapse makes large folios. */
     boolean isCollapsed() {
         boolean isLocked = space().call() instanceof Call.Collapsing call && call.ptesLocked(va);
         return isLocked || folioIs(Folio::large);
@@ -237,6 +237,6 @@ record UserPage(Machine m, MmId mm, Va va) {
      */
     boolean isTraced() {
         return new Ptrace.Peek(mm, va, /* granule= */ 0).guard(m) == null
-                || !m.stored(mm, va).tags().equals(m.zeroContent().tags());
+                || !m.stored(mm, va).tags().equals(m.zeroContent().tags()); // so a tag other than 0 is a tracer's
     }
 }

@@ -54,16 +54,17 @@ public final class Refinement {
     // ---- allocation
 
     /**
-     * The specification's step, given the design's result. A tag allocation fails in the specification only if the
-     * design reports ENOMEM, even if a failure was injected. A design may also refuse a save because its store is full
-     * or locked; the page then stays in memory.
+     * Takes the step in the specification, following the design on whether saving tags fails. If the design succeeds
+     * although an allocation failure was injected, it has just allocated less often, and the specification succeeds
+     * too. If the design reports ENOMEM, the specification does so only if a failure or a race for the design's lock
+     * was injected, or if the design's store may be full. The caller reports any difference that remains.
      */
     public static Outcome outcome(Op op, Machine before, Result designResult) {
         Outcome specified = op.apply(before);
         if (specified.result() instanceof Result.Rejected || specified.result().equals(designResult)) {
             return specified;
         }
-        Op withoutRace = Raced.without(op);
+        Op withoutRace = Raced.without(op); // a Raced wraps a step together with a concurrent event
         boolean isInjected =
                 withoutRace instanceof SavesTags save && (save.tagalloc().injects() || Raced.hasLockRace(op));
         boolean isAllowed = !designResult.equals(NO_MEMORY) || isInjected || storeMayBeFull(withoutRace, before);
@@ -79,7 +80,7 @@ public final class Refinement {
         return op instanceof SavesTags save ? save.withTagalloc(failing) : op;
     }
 
-    /** The promise that a design has broken if its result differs from the one that {@link #outcome} gives. */
+    /** The <em>promise</em>, or rule for designs, that is broken if the design's result differs from the outcome's. */
     public static DesignPromise brokenBy(Result designResult) {
         return designResult.equals(NO_MEMORY) ? DesignPromise.SAVES : DesignPromise.RESULTS;
     }
@@ -94,6 +95,7 @@ public final class Refinement {
         if (m.slots().count(slot -> slot.state() != SlotState.FREE) > ownSlots) {
             return true;
         }
+        // The page's own slot may have tags already, if an earlier unmap has made a swap entry (a user) for it.
         return op instanceof Reclaim.Unmap && m.bounds().slotIds().stream().anyMatch(slot -> m.users(slot) > 0);
     }
 
@@ -108,7 +110,7 @@ public final class Refinement {
         boolean ptesDiffer = adopted.mms().keys().stream()
                 .anyMatch(mm -> design.alive(mm)
                         && !adopted.mm(mm).ptes().equals(design.mm(mm).ptes()));
-        return ptesDiffer ? DesignPromise.PAGE_TABLES : DesignPromise.CORE_MM;
+        return ptesDiffer ? DesignPromise.PAGE_TABLES : DesignPromise.CORE_MM; // CORE_MM: any other difference
     }
 
     /** Returns the specification's state with the design's tags, tag flags, tag storage and saved tags. */
@@ -130,7 +132,8 @@ public final class Refinement {
             for (Va va : specified.mm(mm).ptes().keys()) {
                 Pte.Present entry = specified.mm(mm).present(va);
                 Pte.Present chosen = design.alive(mm) ? design.mm(mm).present(va) : null;
-                // A design may reserve tag storage later than arm64. Until then its PTE is PROT_NONE.
+                // A design may reserve the memory for a page's tags later than arm64 does. Until then the design's PTE
+                // "waits": it is PROT_NONE. Make the specification's PTE wait too.
                 if (entry != null
                         && chosen != null
                         && chosen.waits()
@@ -180,8 +183,9 @@ public final class Refinement {
      */
     public static boolean permits(String property, Machine after, Accounting counters, List<HardwareEvent> events) {
         return switch (property) {
-            case "ClearingPrecedesFlag", "TagStateIsWellFormed" -> true;
+            case "ClearingPrecedesFlag", "TagStateIsWellFormed" -> true; // these describe only arm64's bookkeeping
             case "FlagAfterTags" -> !writesTagsAfterFlag(events);
+            // Allowed if the only tags that seem lost belong to pages in transit.
             case "NoLostTags" -> holds(property, withoutPagesInTransit(after), counters);
             default -> false;
         };
@@ -213,7 +217,7 @@ public final class Refinement {
     private static Machine withoutPagesInTransit(Machine m) {
         Machine out = m;
         for (MmId mm : m.mms().keys()) {
-            if (m.mm(mm).call() instanceof Call.Installing) {
+            if (m.mm(mm).call() instanceof Call.Installing) { // a swap fault that is about to map its page
                 out = out.withCall(mm, null);
             }
             for (Va va : m.mm(mm).ptes().keys()) {
@@ -234,6 +238,6 @@ public final class Refinement {
 
     /** Whether the slot's page is in the swap cache, or a swap-in that bypasses the cache is reading it. */
     private static boolean inTransit(Machine m, SlotId slot) {
-        return m.cachedAt(slot) != null || m.claimed(slot);
+        return m.cachedAt(slot) != null || m.claimed(slot); // claimed is the second case
     }
 }

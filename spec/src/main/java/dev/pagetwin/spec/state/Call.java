@@ -6,13 +6,13 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A system call or page fault that takes several steps of the model, and is suspended between two of them. An address
- * space has at most one: other threads may access memory meanwhile, but anything that needs {@code mmap_lock} waits. So
- * faults of two processes can race, but two faults of one process cannot.
+ * A system call or page fault that takes several steps of the model, and is suspended between two of them. Each record
+ * holds what the next step needs. An address space has at most one call, since a second would wait for
+ * {@code mmap_lock}. So two processes can race, but two faults of one process cannot. {@link Va} is a virtual page.
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public sealed interface Call
-        // Searches and reports follow this order, which would otherwise depend on how javac was run.
+        // The checker lists the kinds of call in this order. Without the clause, javac would choose the order.
         permits Call.SwappingIn,
                 Call.Reserving,
                 Call.Protecting,
@@ -42,7 +42,7 @@ public sealed interface Call
     record Zapping(Va first, Va last, ZapReason reason) implements Call {
         @Override
         public boolean writeLocked() {
-            return reason != ZapReason.DONTNEED;
+            return reason != ZapReason.DONTNEED; // MADV_DONTNEED takes mmap_lock only for reading
         }
     }
 
@@ -63,7 +63,7 @@ public sealed interface Call
      *     but has not taken {@code PG_mte_lock} yet
      */
     record Protecting(Va next, Va last, boolean clearing, boolean sawUntagged) implements Call {
-        /** A call that is not suspended between the test of {@code PG_mte_tagged} and the lock. */
+        /** The usual case, in which {@code sawUntagged} is false. */
         public Protecting(Va next, Va last, boolean clearing) {
             this(next, last, clearing, /* sawUntagged= */ false);
         }
@@ -97,7 +97,7 @@ public sealed interface Call
             this(from, len, to, size, /* next= */ null, /* back= */ false);
         }
 
-        public Moving at(Va value) {
+        public Moving at(Va value) { // this move, with value as the next PTE to move
             return new Moving(from, len, to, size, value, back);
         }
 
@@ -106,7 +106,7 @@ public sealed interface Call
             return new Moving(to, size, from, len, /* next= */ null, /* back= */ true);
         }
 
-        /** Whether this page must be unmapped before the move starts. */
+        /** Whether the move must first unmap this page: it is in the destination, or in a tail that is cut off. */
         public boolean clears(Va page) {
             int index = page.index();
             boolean isInTruncatedTail = index >= from.index() + size && index < from.index() + len;
@@ -130,7 +130,7 @@ public sealed interface Call
     }
 
     /**
-     * A fault that has copied a page and has not mapped the copy yet; holds a reference on both.
+     * A copy-on-write fault that has copied {@code from} to {@code to}, and not mapped the copy yet. It holds both.
      *
      * @param unshare whether this is an unshare fault ({@code FAULT_FLAG_UNSHARE}) instead of a write fault
      */
@@ -152,7 +152,7 @@ public sealed interface Call
     }
 
     /**
-     * A fault that reserves tag storage for the folio of a page, and holds a reference on it. Only one runs at a time.
+     * A fault that holds a page, and frees the blocks of memory for its folio's tags from other data, one at a time.
      *
      * @param next the first frame of the tag storage block to reserve next; earlier blocks need no more work
      * @param tries how often reserving that block has failed because its data could not be migrated

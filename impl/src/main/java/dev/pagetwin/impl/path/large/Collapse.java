@@ -24,8 +24,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #install} maps the folio and releases the sources. {@link #abort} gives up instead.
  * </ol>
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class Collapse extends KernelPath {
     public Collapse(Core k) {
@@ -39,7 +45,7 @@ public class Collapse extends KernelPath {
      * reference.
      *
      * @param pfn the first frame of the new folio, or {@link Ids#NO_PFN} if its allocation fails
-     * @param busy whether a source page has a transient extra reference
+     * @param busy whether to act as if another thread held a brief extra reference to a source page
      */
     public long collapse(int mm, @VpnNo int va, int order, @PfnNo int pfn, boolean busy) {
         Rejection rejection = guard(mm, va, order, pfn);
@@ -70,6 +76,10 @@ public class Collapse extends KernelPath {
         return ResultCode.OK;
     }
 
+    /**
+     * Requires an aligned range in one readable, private VMA. At least one of its PTEs must be present, and the others
+     * must be empty or map the zero page. No source may be locked, and the frames from {@code pfn} must be free.
+     */
     private @Nullable Rejection guard(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
         Rejection rejection = k.guards.alignedRange(mm, va, order);
         if (rejection != null) {
@@ -91,7 +101,8 @@ public class Collapse extends KernelPath {
         if (k.mms.isPmdMapped(mm, va)) {
             return Rejection.PMD_MAPPED;
         }
-        // With dynamic tag storage, the model does not collapse tagged VMAs.
+        // With dynamic tag storage, the new folio would first have to reserve memory for its tags. The model leaves
+        // that out, and does not collapse a tagged VMA then.
         if (k.storage.isDynamic() && VmaFlags.mte(k.mms.vma(mm, va))) {
             return Rejection.NOT_TAGGABLE;
         }
@@ -109,6 +120,7 @@ public class Collapse extends KernelPath {
 
     /** {@code is_refcount_suitable}: whether the page has references other than mappings and the swap cache. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
+        // The swap cache holds one reference for each page. k.pmd.mappings counts one for each PTE or PMD of the folio.
         int cache = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
         return busy || k.frames.refcount(pfn) > k.pmd.mappings(pfn) + cache;
     }
@@ -139,6 +151,7 @@ public class Collapse extends KernelPath {
                 copyPage(target, source);
             }
         }
+        // Record that the copy is done, so that install() may run.
         k.calls.collapse(mm, first, last, to, /* copied= */ true);
         return ResultCode.OK;
     }
@@ -156,6 +169,7 @@ public class Collapse extends KernelPath {
     /** {@code clear_user_highpage}: zeroes the data. Tags are initialised when the page is mapped. */
     protected void clearPage(@PfnNo int to) {
         k.frames.setData(to, 0);
+        // Tell the arch hooks that the data is zeroed and that the tags are not.
         k.arch.prepNewPage(to, /* zero= */ true, /* zeroTags= */ false);
     }
 
@@ -182,6 +196,7 @@ public class Collapse extends KernelPath {
                 // Each PTE holds a reference. The first PTE takes over the allocation's reference.
                 k.frames.get(to);
             }
+            // Map the new folio's page as exclusive and dirty, with the VMA's protection, in place of the old PTE.
             k.mapping.mapNew(
                     mm,
                     Ids.vpn(at),
@@ -197,7 +212,10 @@ public class Collapse extends KernelPath {
 
     // ---- abort
 
-    /** {@code __collapse_huge_page_copy_failed}: restores the old PTEs and frees the new folio. */
+    /**
+     * {@code __collapse_huge_page_copy_failed}: unlocks the sources and frees the new folio. Linux must also restore
+     * the old PTEs, but the model has never removed them.
+     */
     public long abort(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.COLLAPSING);
         if (rejection != null) {
@@ -210,7 +228,7 @@ public class Collapse extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Releases the source pages of a collapse that was aborted. */
+    /** Unlocks the sources of an aborted collapse. This is separate so that a subclass can break the abort alone. */
     protected void abandonSources(int mm, @VpnNo int first, @VpnNo int last) {
         unlockSources(mm, first, last);
     }

@@ -21,8 +21,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * steps, because no lock keeps another address space that shares the page from doing the same: {@link #clearTags}
  * zeroes the tags, and {@link #changePte} marks them valid.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class Mprotect extends KernelPath {
     public Mprotect(Core k) {
@@ -35,6 +41,7 @@ public class Mprotect extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
+        // A PMD mapping that lies only partly in the range must be split into PTEs.
         k.pmd.splitAcross(mm, va, Ids.vpn(va + len - 1));
         int next = va;
         while (next < va + len) {
@@ -44,7 +51,10 @@ public class Mprotect extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Updates consecutive pages with equal VMA flags. Returns their number. */
+    /**
+     * Changes the VMA flags of the pages from {@code va} that have equal flags, at most {@code maxPages}. Returns how
+     * many pages that were.
+     */
     private int changeVmaRun(int mm, @VpnNo int va, int maxPages, Prot prot, boolean mte) {
         int n = k.mms.vmaRunLength(mm, va, maxPages);
         k.mms.setVmas(mm, va, n, changed(k.mms.vma(mm, va), prot, mte));
@@ -56,7 +66,10 @@ public class Mprotect extends KernelPath {
         return VmaFlags.changed(vma, prot, mte || VmaFlags.mte(vma));
     }
 
-    /** Advances to the next present PTE or migration entry, or ends the call. */
+    /**
+     * Records the first present PTE or migration entry from {@code from} to {@code last} as the next to change. Ends
+     * the call if there is none.
+     */
     public void proceed(int mm, int from, @VpnNo int last) {
         @VpnNo int next = k.mms.firstWithPage(mm, from, last);
         if (next == Ids.NO_VPN) {
@@ -161,11 +174,13 @@ public class Mprotect extends KernelPath {
         // pages is 1 for a PTE, and the size of the THP for a PMD mapping.
         int pages = k.mms.pages(mm, va);
         for (int i = 0; i < pages; i++) {
+            // The step must wait if the new PTE would give access to tags that another task is still initialising.
             if (k.mapping.waitsForTags(newPte(mm, Ids.vpn(va + i)))) {
                 return Rejection.TAGS_LOCKED;
             }
         }
         long target = newPte(mm);
+        // A PTE needs the step clearTags first. A PMD does not, because changeHugePmd initialises the tags itself.
         boolean mustClearTagsFirst = pages == 1 && target != PteCodec.NONE && needsTagInit(target);
         return mustClearTagsFirst ? Rejection.TAGS_NOT_CLEARED : null;
     }
@@ -182,14 +197,15 @@ public class Mprotect extends KernelPath {
             return ResultCode.OK;
         }
         long target = newPte(mm);
+        // target is the new PTE, or NONE if the entry maps no ordinary page.
         long old = PteCodec.NONE;
         if (target != PteCodec.NONE) {
-            // Hardware may have made the PTE young or dirty since it was read.
+            // modify_prot_start_ptes takes the old PTE out. Hardware may have made it young or dirty since newPte read
+            // it, so copy those bits.
             old = k.mms.tables().modifyProtStart(mm, va, 1);
             target = PteCodec.withFlagsOf(target, old);
         }
-        // A target of NONE means that the PTE maps no ordinary page. sawUntagged means that this call has tested
-        // PG_mte_tagged in an earlier step, and found it clear.
+        // sawUntagged means that this call has tested PG_mte_tagged in an earlier step, and found it clear.
         if (k.calls.sawUntagged(mm)) {
             resumeTagInit(mm, va, old, target);
         } else if (target != PteCodec.NONE) {
@@ -226,7 +242,9 @@ public class Mprotect extends KernelPath {
 
     /** Installs the PTE, setting {@code PG_mte_tagged} if needed. */
     private void commit(int mm, @VpnNo int va, long old, long pte) {
+        // If the PTE is tagged but its page has no memory for tags yet, the entry is made inaccessible.
         long entry = k.mapping.withStorageCheck(pte);
+        // Call the set_pte_at hook.
         k.mapping.syncTags(mm, va, entry);
         k.mms.tables().modifyProtCommit(mm, va, old, entry, 1);
     }

@@ -21,9 +21,9 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes one type of operation, so that the checker can print, parse and enumerate its steps. Everything is read by
- * reflection from the operation's record. For example, {@code record AddToSwap(Pfn page, SlotId slot)} in class
- * {@code Reclaim} has the name {@code reclaim.add-to-swap} and the arguments {@code page} and {@code slot}.
+ * Describes one type of operation of the kernel model, so that the checker can print, parse and enumerate its steps.
+ * Everything is read by reflection from its record. For example, {@code record AddToSwap(Pfn page, SlotId slot)} in
+ * class {@code Reclaim} has the name {@code reclaim.add-to-swap} and the arguments {@code page} and {@code slot}.
  */
 public final class OpKind {
     /** The place between a lower-case and an upper-case letter. */
@@ -94,11 +94,11 @@ public final class OpKind {
         return annotation().text();
     }
 
-    public Actor actor() {
+    public Actor actor() { // who takes the step, such as the program or the kernel
         return annotation().by();
     }
 
-    /** The kind of activity that the operation may complete. */
+    /** What a step may bring to an end, such as a system call or the reclaim of a folio. */
     public Ends ends() {
         Ends cached = ends;
         if (cached == null) {
@@ -112,7 +112,7 @@ public final class OpKind {
         return args;
     }
 
-    /** The reasons for which the operation's guard can reject a step, in enum order. */
+    /** Why the guard can reject a step, in enum order. A {@code Bulk} step, a sequence of others, has one reason. */
     public Set<Rejection> rejections() {
         return Bulk.class.isAssignableFrom(type) ? Set.of(Rejection.OUT_OF_RANGE) : RejectionTable.of(name);
     }
@@ -141,7 +141,7 @@ public final class OpKind {
         }
     }
 
-    /** Every operation of this kind within the bounds. The last argument varies fastest. */
+    /** Every operation of this kind within the bounds (the model's sizes). The last argument varies fastest. */
     public List<Op> all(Bounds bounds) {
         return all(bounds, (arg, value) -> true);
     }
@@ -213,7 +213,7 @@ public final class OpKind {
          */
         public @Nullable Object of(Op op) {
             try {
-                return component.getAccessor().invoke(Raced.without(op));
+                return component.getAccessor().invoke(Raced.without(op)); // unwraps a step that has a race added
             } catch (ReflectiveOperationException e) {
                 throw new IllegalStateException(name(), e);
             }
@@ -222,8 +222,8 @@ public final class OpKind {
         /** The default value, which counterexample files omit, or null if there is none. */
         public @Nullable Object implied() {
             return switch (name()) {
-                case "into" -> 0;
-                case "uneven" -> false;
+                case "into" -> 0; // Split: the new order
+                case "uneven" -> false; // Split: all pieces have the same size
                 default -> type() == SwapDeviceId.class ? SwapDeviceId.FIRST : null;
             };
         }

@@ -40,9 +40,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Steps that handle several PTEs of one large folio at once ({@code folio_pte_batch}). A batch acts like a sequence of
- * single-PTE steps, so most records call those. Except in fork, one dirty PTE makes the whole batch dirty. A
- * {@code guard} returns null if its step can be taken, and {@code NOT_LARGE} for a batch of fewer than two PTEs.
+ * Steps that handle a <em>batch</em>: consecutive PTEs that map one large folio alike ({@code folio_pte_batch}). Most
+ * repeat a single-PTE step. {@code PteBatch.matching} finds the batch; {@code write} makes it compare the write bit. A
+ * {@code guard} returns null to allow its step in state {@code m}, and {@code NOT_LARGE} for fewer than two PTEs.
  */
 public final class Batch {
     private Batch() {}
@@ -55,13 +55,13 @@ public final class Batch {
     public record Fork(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = new CopyPte(mm, Alloc.OK).guard(m);
+            Rejection rejection = new CopyPte(mm, Alloc.OK).guard(m); // the single-PTE step, with no failed allocation
             return rejection == null && nextBatch(m).size() < 2 ? NOT_LARGE : rejection;
         }
 
         private List<Va> nextBatch(Machine m) {
             Va next = m.call(mm, Forking.class).next();
-            Predicate<Pfn> canBeShared = page -> !Mapping.staysExclusive(m, page);
+            Predicate<Pfn> canBeShared = page -> !Mapping.staysExclusive(m, page); // not exclusive and pinned
             List<Va> batch = PteBatch.matching(m, mm, next, Guards.last(m.bounds()), /* write= */ false, canBeShared);
             return batch.stream()
                     .takeWhile(va -> m.mm(mm).presentAt(va).dirty()
@@ -73,7 +73,7 @@ public final class Batch {
         public Outcome step(Machine m) {
             List<Va> batch = nextBatch(m);
             Machine out = m;
-            for (Va va : batch) {
+            for (Va va : batch) { // once for each PTE; CopyPte finds the next PTE itself
                 out = new CopyPte(mm, Alloc.OK).step(out).machine();
             }
             return Outcome.ok(out);
@@ -140,7 +140,7 @@ public final class Batch {
 
         private List<Va> nextBatch(Machine m) {
             Protecting call = m.call(mm, Protecting.class);
-            Pte.Present target = Mprotect.newPte(m, mm, call.next());
+            Pte.Present target = Mprotect.newPte(m, mm, call.next()); // null if the PTE maps no page
             Predicate<Pfn> needsNoTagInit =
                     page -> target == null || !TagStorageUse.needsTagInit(m, target.withPage(page));
             return PteBatch.matching(m, mm, call.next(), call.last(), /* write= */ true, needsNoTagInit);
@@ -177,7 +177,7 @@ public final class Batch {
             Pfn page = m.mm(mm).presentAt(va).page();
             Machine out = canBecomeLazyFree(m, page) ? markLazyFree(m, batch, page) : m;
             for (Va address : batch) {
-                out = out.withGhost(mm, address, Content::lazilyFreed); // from now on, zeroes are allowed too
+                out = out.withGhost(mm, address, Content::lazilyFreed); // a load may now return zeroes too
             }
             return Outcome.ok(out);
         }
@@ -186,7 +186,7 @@ public final class Batch {
         private boolean canBecomeLazyFree(Machine m, Pfn page) {
             Folio folio = m.folio(page);
             boolean mustStayInSwapCache = folio.cached() && (folio.locked() || !Release.canFreeSwap(m, page));
-            boolean isMappedOnce = m.mappingsOfFolio(page) == folio.pages();
+            boolean isMappedOnce = m.mappingsOfFolio(page) == folio.pages(); // each page has one mapping
             boolean harmsNobodyElse = isMappedOnce || LazyFree.sparesOtherProcesses(m, mm, page);
             return harmsNobodyElse && !mustStayInSwapCache && !(folio.dirty() && folio.locked());
         }
@@ -195,7 +195,7 @@ public final class Batch {
             Machine out = Release.deleteFromSwapCache(m, page);
             Folio folio = out.folio(page).withDirty(false).withLazyFree(true);
             out = PteBatch.withDirty(out.withFolio(m.head(page), folio), mm, batch, /* dirty= */ false);
-            return AccessFlags.markFolioOld(out, mm, page);
+            return AccessFlags.markFolioOld(out, mm, page); // clears the young bits
         }
     }
 
@@ -223,11 +223,11 @@ public final class Batch {
             List<Va> batch = PteBatch.wholeFolio(m, mm, va, /* write= */ true);
             Pfn page = m.mm(mm).presentAt(va).page();
             boolean dirty = m.folio(page).dirty() || PteBatch.anyDirty(m, mm, batch);
-            if (busy || dirty || m.references(page) > Folios.mappings(m, page)) {
+            if (busy || dirty || m.references(page) > Folios.mappings(m, page)) { // the discard fails
                 Folio kept = m.folio(page).withDirty(dirty).withLazyFree(false); // the discard fails
                 boolean allDirty = batch.stream()
                         .allMatch(address -> m.mm(mm).presentAt(address).dirty());
-                Machine restored =
+                Machine restored = // if only some PTEs were dirty, all are restored as dirty
                         PteBatch.anyDirty(m, mm, batch) && !allDirty ? PteBatch.gatherYoungAndDirty(m, mm, batch) : m;
                 return Outcome.failed(Errno.EBUSY, restored.withFolio(m.head(page), kept));
             }
@@ -236,13 +236,13 @@ public final class Batch {
                 Pfn unmapped = m.mm(mm).presentAt(address).page();
                 // An address has no VMA if a munmap in progress has yet to zap its PTE.
                 ZapReason reason = m.mm(mm).vmas().has(address) ? ZapReason.DONTNEED : ZapReason.MUNMAP;
-                Mm space = resetExpectedContent(out, out.mm(mm), address, reason);
+                Mm space = resetExpectedContent(out, out.mm(mm), address, reason); // the old data is lost
                 out = out.withMm(mm, space.withoutPte(address));
-                if (out.mappings(unmapped) == 0) {
+                if (out.mappings(unmapped) == 0) { // a page without a mapping cannot be exclusive
                     out = out.withExclusive(unmapped, false);
                 }
             }
-            return Outcome.ok(Release.put(out, page));
+            return Outcome.ok(Release.put(out, page)); // frees the folio if nothing refers to it
         }
     }
 }

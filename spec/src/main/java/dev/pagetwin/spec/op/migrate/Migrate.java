@@ -25,10 +25,10 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps of page migration ({@code migrate_pages_batch}): isolate, unmap, copy, move the mapping, remap, finish. As
- * in Linux 6.12 the copy comes before the move. Until the move, the copy is <em>uncommitted</em>: a move that fails is
- * retried with the same destination, or undone. {@code m.kept(page)} counts the references of the page cache, the swap
- * cache and isolation. A {@code guard} returns null if its step can be taken, and otherwise the reason to reject it.
+ * The steps of page migration ({@code migrate_pages_batch}): isolate, unmap, copy, move, remap, finish. As in Linux
+ * 6.12 the copy comes before the move. Until the move, the copy is <em>uncommitted</em>: a failed move is retried with
+ * the same destination, or undone. A {@code guard} returns null to allow its step in the immutable state {@code m}, or
+ * else the reason to reject it. {@code m.kept(page)} counts the references of page cache, swap cache and isolation.
  */
 public final class Migrate {
     private Migrate() {}
@@ -51,7 +51,7 @@ public final class Migrate {
             if (folio.writeback()) {
                 return UNDER_WRITEBACK;
             }
-            return Folios.mappings(m, page) == 0 && m.kept(page) == 0 ? NOT_MAPPED : null;
+            return Folios.mappings(m, page) == 0 && m.kept(page) == 0 ? NOT_MAPPED : null; // unmapped and in no cache
         }
 
         @Override
@@ -75,7 +75,7 @@ public final class Migrate {
         @Override
         public Outcome step(Machine m) {
             Pte.Present entry = m.mm(mm).presentAt(va);
-            if (Mapping.staysExclusive(m, entry.page())) { // the page is pinned
+            if (Mapping.staysExclusive(m, entry.page())) { // the page is pinned, so Linux puts the cleared PTE back
                 return Outcome.failed(Errno.EBUSY, Mapping.clearAndRestore(m, mm, va));
             }
             boolean exclusive = m.page(entry.page()).exclusive();
@@ -103,8 +103,8 @@ public final class Migrate {
             if (Folios.mappings(m, page) > 0) {
                 return STILL_MAPPED;
             }
-            // A pinned shmem page can be unmapped, unlike a private page. A device's store after the copy would be
-            // lost.
+            // A pin stops Unmap only for a private page, so a shmem page may still be pinned here. It must not be
+            // copied, because a store by the pinning device after the copy would be lost.
             if (m.file().holds(page) && m.pinsOfFolio(page) > 0) {
                 return PINNED;
             }
@@ -121,7 +121,7 @@ public final class Migrate {
             }
             Machine out = m.folio(page).copyUncommitted()
                     ? m
-                    : new MigrateAlloc(page, to).step(m).machine();
+                    : new MigrateAlloc(page, to).step(m).machine(); // allocates and locks the destination
             return Outcome.ok(Folios.copyPages(out, page, to)
                     .withFolio(page, m.folio(page).withTo(new Destination(to, /* moved= */ false))));
         }
@@ -138,7 +138,7 @@ public final class Migrate {
     public record Move(Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = uncommitted(m, page);
+            Rejection rejection = uncommitted(m, page); // awaitsCopy: the destination is allocated, but still empty
             return rejection == null && m.folio(page).awaitsCopy() ? NOT_COPIED : rejection;
         }
 
@@ -149,11 +149,11 @@ public final class Migrate {
                 return Outcome.failed(Errno.EAGAIN, m);
             }
             Pfn to = folio.destination();
-            Folio destination = m.folio(to).inPlaceOf(folio);
+            Folio destination = m.folio(to).inPlaceOf(folio); // takes over the source's flags and swap slot
             Folio source = folio.withDirty(false).withSlot(null).withTo(new Destination(to, /* moved= */ true));
             return Outcome.ok(m.withFolio(to, destination)
                     .withFolio(page, source)
-                    .withFile(m.file().replaced(page, to)));
+                    .withFile(m.file().replaced(page, to))); // the same in the page cache, for a shmem page
         }
     }
 
@@ -187,7 +187,7 @@ public final class Migrate {
         public Outcome step(Machine m) {
             Pte.Migration entry = (Pte.Migration) m.mm(mm).ptes().at(va);
             Pte.Present remapped = Mapping.pteAfterMigration(m, mm, va, entry);
-            boolean exclusive = entry.exclusive() && !m.file().holds(remapped.page());
+            boolean exclusive = entry.exclusive() && !m.file().holds(remapped.page()); // shmem is never exclusive
             Machine out = exclusive ? m.withExclusive(remapped.page(), true) : m;
             return Outcome.ok(Mapping.setPte(out, mm, va, remapped));
         }
@@ -213,7 +213,7 @@ public final class Migrate {
 
         @Override
         public Outcome step(Machine m) {
-            Pfn target = m.migrationTarget(page);
+            Pfn target = m.migrationTarget(page); // the destination after a move, otherwise the page itself
             Machine out = unlock(m, page);
             return Outcome.ok(target.equals(page) ? out : unlock(out, target));
         }
@@ -235,7 +235,7 @@ public final class Migrate {
         return m.folio(page).copyUncommitted() ? null : NOT_COPIED;
     }
 
-    /** {@code folio_unlock}, then drops the isolation reference. */
+    /** Unlocks the folio, forgets its destination ({@code withTo(null)}), and frees it if it has no references. */
     private static Machine unlock(Machine m, Pfn page) {
         return Release.put(
                 m.withFolio(page, m.folio(page).withLock(FolioLock.NONE).withTo(null)), page);

@@ -21,12 +21,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Helpers of the operations that act on a whole folio, given any of its pages: counting, allocating, copying, and
  * saving tags. A state is immutable, so a method with an effect returns the next state. A method that returns a
  * {@link Rejection} is a precondition, and returns null if it holds.
+ *
+ * <p>The state {@code m} stores no reference counts. They are computed from the PTEs, pins and locks that it has. The
+ * <em>profile</em> is the kernel's configuration, and the <em>tag store</em> holds the saved tags of each swap slot.
  */
 public final class Folios {
     private Folios() {}
 
     /** The folio's mappings, counting a PMD mapping once ({@code folio_mapcount}). */
     public static int mappings(Machine m, Pfn page) {
+        // mappingsOfFolio counts a PMD mapping once for each page. mappingsWithoutRef counts its tail pages.
         return m.mappingsOfFolio(page) - m.mappingsWithoutRef(page);
     }
 
@@ -42,9 +46,10 @@ public final class Folios {
 
     /** How many swap entries refer to a slot of a folio in the swap cache ({@code folio_swapped}). */
     public static int swapCount(Machine m, Pfn page) {
-        return sum(m, page, subpage -> m.users(slot(m, subpage)));
+        return sum(m, page, subpage -> m.users(slot(m, subpage))); // users is the slot's swap count
     }
 
+    /** Adds up a number over all pages of the folio. */
     private static int sum(Machine m, Pfn page, ToIntFunction<Pfn> number) {
         int sum = 0;
         for (Pfn subpage : m.pagesOf(page)) {
@@ -68,7 +73,7 @@ public final class Folios {
 
     /** The expected reference count of an isolated, unmapped folio, including the swap cache's references. */
     public static int expectedReferences(Folio folio) {
-        return 1 + (folio.cached() ? folio.pages() : 0);
+        return 1 + (folio.cached() ? folio.pages() : 0); // 1 for the isolation; the swap cache has one per page
     }
 
     /** {@code folio_unlock}, for a folio that stays allocated. */
@@ -92,7 +97,7 @@ public final class Folios {
             return Rejection.NOT_ALIGNED;
         }
         for (int i = 0; i < 1 << order; i++) {
-            if (tagged && !m.taggable(page.plus(i))) {
+            if (tagged && !m.taggable(page.plus(i))) { // the hardware has no place for this frame's tags
                 return Rejection.NOT_TAGGABLE;
             }
         }
@@ -102,7 +107,7 @@ public final class Folios {
             }
         }
         for (int i = 0; i < 1 << order; i++) {
-            if (m.unavailableForData(page.plus(i))) {
+            if (m.unavailableForData(page.plus(i))) { // the frame holds other frames' tags, or is about to
                 return Rejection.HOLDS_TAGS;
             }
         }
@@ -149,7 +154,10 @@ public final class Folios {
 
     // ---- content
 
-    /** The result of {@code copy_highpage}; tags that are still being initialised are not copied. */
+    /**
+     * The page that {@code copy_highpage} makes. It has the source's data, and the source's tags only if those are
+     * fully initialised. It is not marked exclusive.
+     */
     public static Page copy(Page source) {
         return (source.tagged() ? source : source.withoutTags(TagState.UNTAGGED)).withExclusive(false);
     }
@@ -188,7 +196,7 @@ public final class Folios {
             out = out.withSlot(
                     slot, before.slot(slot).withData(before.page(subpage).data()));
         }
-        return Release.putSwapFolio(out, slot(before, pages.get(0)), pages.size());
+        return Release.putSwapFolio(out, slot(before, pages.get(0)), pages.size()); // frees the unused slots
     }
 
     /** Whether the page has tags, and the profile saves tags at this point of swap-out: at unmap or at writeback. */

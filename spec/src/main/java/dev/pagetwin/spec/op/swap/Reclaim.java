@@ -28,9 +28,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The steps of swap-out ({@code shrink_folio_list}): add a folio to the swap cache, unmap it, write it back, free it.
- * In each, {@code guard} returns null if the step can be taken in state {@code m}, and {@code step} returns the result
- * and the next state. An {@code Alloc} argument injects allocation failures, and is rejected with {@code CANNOT_FAIL}
- * where the step allocates nothing. A <em>design</em> is the mechanism that saves the tags.
+ * {@code guard} returns null if a step can be taken in the immutable state {@code m}, and {@code step} returns the
+ * result and the next state. An {@code Alloc} argument makes allocations fail ({@code injects()}); {@code CANNOT_FAIL}
+ * rejects that where nothing is allocated. A <em>design</em> is the mechanism that saves the memory tags.
  */
 public final class Reclaim {
     private Reclaim() {}
@@ -52,13 +52,13 @@ public final class Reclaim {
             if (folio.locked()) {
                 return FOLIO_LOCKED;
             }
-            if (folio.cached()) {
+            if (folio.cached()) { // in the swap cache already
                 return CACHED;
             }
-            if (folio.lazyFree()) {
+            if (folio.lazyFree()) { // after MADV_FREE a folio is discarded, not swapped out
                 return LAZY_FREE;
             }
-            if (m.file().holds(page)) {
+            if (m.file().holds(page)) { // a shmem page has its own steps, in Pageout
                 return FILE_BACKED;
             }
             if (Folios.mappings(m, page) == 0) {
@@ -82,7 +82,7 @@ public final class Reclaim {
     public record Isolate(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return Guards.cachedAndIdle(m, page);
+            return Guards.cachedAndIdle(m, page); // in the swap cache, unlocked, and not under writeback
         }
 
         @Override
@@ -119,7 +119,7 @@ public final class Reclaim {
             if (rejection != null) {
                 return rejection;
             }
-            // With the option scrub, as on SPARC, every page has tags, but they are saved only for a tagged PTE.
+            // The option scrub models SPARC, where every page has tags but only those of a tagged PTE are saved.
             boolean savesForPte = entry.tagged() || !m.bounds().profile().scrub();
             boolean saves = Folios.savesTagsAt(m, SaveAt.UNMAP, entry.page()) && savesForPte && !dup.injects();
             return tagalloc.injects() && !saves ? CANNOT_FAIL : null;
@@ -127,11 +127,11 @@ public final class Reclaim {
 
         @Override
         public Outcome step(Machine m) {
-            if (dup.injects() || tagalloc.failsAmong(/* allocations= */ 1)) {
+            if (dup.injects() || tagalloc.failsAmong(/* allocations= */ 1)) { // swap_duplicate or the save fails
                 return Outcome.failed(Errno.ENOMEM, m);
             }
             Pfn page = m.mm(mm).presentAt(va).page();
-            if (Mapping.staysExclusive(m, page)) { // the page is pinned
+            if (Mapping.staysExclusive(m, page)) { // the page is pinned, so Linux puts the cleared PTE back
                 return Outcome.failed(Errno.EBUSY, Mapping.clearAndRestore(m, mm, va));
             }
             SlotId slot = Folios.slot(m, page);
@@ -173,14 +173,14 @@ public final class Reclaim {
                 return Outcome.ok(Release.deleteFromSwapCache(Folios.unlock(m, page), page));
             }
             List<Pfn> tagged = Folios.taggedPages(m, page);
-            if (tagalloc.failsAmong(tagged.size())) {
+            if (tagalloc.failsAmong(tagged.size())) { // one allocation for each tagged page; nth() counts from 1
                 Machine undone = Folios.freeTagsSavedBefore(m, tagged.get(tagalloc.nth() - 1));
                 return Outcome.failed(Errno.ENOMEM, Folios.unlock(undone, page));
             }
-            boolean asynchronous = m.bounds().profile().device() == Device.ASYNC;
+            boolean asynchronous = m.bounds().profile().device() == Device.ASYNC; // the write then ends in a later step
             Folio written = m.folio(page).withDirty(false).withWriteback(asynchronous);
             Machine out = m.withFolio(page, asynchronous ? written.withLock(FolioLock.NONE) : written);
-            for (Pfn subpage : m.pagesOf(page)) {
+            for (Pfn subpage : m.pagesOf(page)) { // saveTags skips untagged pages, and tags that unmap has saved
                 out = Folios.saveTags(out, SaveAt.WRITEBACK, subpage, Folios.slot(m, subpage));
             }
             return Outcome.ok(out);
@@ -223,7 +223,7 @@ public final class Reclaim {
 
         @Override
         public Outcome step(Machine m) {
-            if (busy || m.references(page) > Folios.expectedReferences(m.folio(page))) {
+            if (busy || m.references(page) > Folios.expectedReferences(m.folio(page))) { // beyond reclaim and cache
                 return Outcome.failed(Errno.EBUSY, Folios.unlock(m, page));
             }
             return Outcome.ok(Folios.removeFromSwapCache(m, page));

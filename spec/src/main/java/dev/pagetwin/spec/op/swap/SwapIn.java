@@ -30,7 +30,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The steps of a fault on a swap entry ({@code do_swap_page}): look the page up, read it if need be, and map it.
  * Between these steps a {@link SwappingIn} records the fault, and other tasks may run. In each step, {@code guard}
- * returns null if it can be taken in state {@code m}, and {@code step} returns the result and the next state.
+ * returns null if it can be taken in state {@code m}, or else the reason to reject it, and the helpers that return a
+ * {@code Rejection} do the same. {@code step} returns the result and the next state, since states are immutable.
+ *
+ * <p>A read may <em>bypass</em> the swap cache. The fault then <em>claims</em> the slot, so that no other task reads or
+ * frees it. {@code m.users(slot)} is the slot's swap count, and {@code m.withCall(mm, null)} ends the fault.
  */
 public final class SwapIn {
     private SwapIn() {}
@@ -55,7 +59,7 @@ public final class SwapIn {
 
         @Override
         public Outcome step(Machine m) {
-            Pte.Swap entry = Guards.guaranteed(m.mm(mm).swap(va));
+            Pte.Swap entry = Guards.guaranteed(m.mm(mm).swap(va)); // not null, as the guard has checked
             SlotId slot = entry.slot();
             return Outcome.ok(m.withCall(mm, new SwappingIn(va, slot, m.cachedAt(slot), /* bypass= */ false)));
         }
@@ -119,6 +123,7 @@ public final class SwapIn {
             if (call.bypass() && m.folio(page).large()) {
                 return LARGE;
             }
+            // The step is rejected while another task is initialising tags that the new PTE would give access to.
             return Mapping.waitsForTags(m, Mapping.swapInPte(m.mm(mm).vmas().at(call.va()), page));
         }
 
@@ -130,7 +135,8 @@ public final class SwapIn {
             Pte.Swap entry = m.mm(mm).swap(call.va());
             Machine out = m.withCall(mm, null);
             if (!pageStillHasSlot || entry == null || !entry.slot().equals(call.slot())) {
-                // Another task has changed the page or the PTE. Drop the reference, and release a bypassed slot.
+                // Another task has changed the page or the PTE. Drop the fault's reference. After a bypass the claim
+                // has ended with the fault, so swapFree frees the slot if no swap entry is left.
                 out = Release.put(out, page);
                 return Outcome.failed(Errno.EAGAIN, call.bypass() ? Release.swapFree(out, call.slot()) : out);
             }
@@ -211,14 +217,14 @@ public final class SwapIn {
     /**
      * Reads the slots into a new folio, with or without the swap cache. Tags are restored when it is mapped.
      *
-     * @param tagged whether they are read for a tagged VMA
+     * @param tagged whether the folio is for a VMA with memory tags
      */
     public static Machine read(Machine m, SlotId first, Pfn page, int order, boolean tagged, boolean bypass) {
         Folio folio = Folio.of(order).withSlot(bypass ? null : first);
         Machine out = TagStorageUse.allocateFolio(m, page, folio, tagged);
         for (int i = 0; i < folio.pages(); i++) {
             Slot slot = m.slot(first.plus(i));
-            out = out.withPage(page.plus(i), m.blank().withData(slot.data()));
+            out = out.withPage(page.plus(i), m.blank().withData(slot.data())); // blank: a newly allocated page
             if (!bypass) {
                 // While a slot has a swap cache page, the model keeps the data only in that page.
                 out = out.withSlot(first.plus(i), slot.withData(0));

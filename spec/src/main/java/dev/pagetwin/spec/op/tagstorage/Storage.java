@@ -36,10 +36,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>The page cannot have tags at all, so {@link Evacuate} isolates it for migration.
  * </ul>
  *
- * <p>A {@code guard} returns null if its step can be taken in state {@code m}, and otherwise the reason to reject it.
+ * <p>A {@code guard} returns null if its step can be taken in the immutable state {@code m}, and otherwise the reason
+ * to reject it. Between steps a {@code Reserving} records the fault: its page, the {@code next} block to take, and how
+ * many {@code tries} have failed. A block is named by its first frame, and is {@code empty} if it holds no data.
  */
 public final class Storage {
-    /** Attempts to reserve a busy block ({@code -EBUSY} from {@code cma_alloc_range}). */
+    /** How often a fault tries to take a block that is busy ({@code -EBUSY} from {@code cma_alloc_range}). */
     public static final int TRIES = 3;
 
     private Storage() {}
@@ -61,6 +63,7 @@ public final class Storage {
             }
             Pte.Present target = Mprotect.withVmaAttributes(
                     m, m.mm(mm).presentAt(va), m.mm(mm).vmas().at(va));
+            // waitsForTags rejects the step while another task is initialising the page's tags.
             return m.hasStorage(target.page()) ? Mapping.waitsForTags(m, target) : NO_STORAGE;
         }
 
@@ -98,14 +101,14 @@ public final class Storage {
             if (m.hasStorage(entry.page())) {
                 return HAS_STORAGE;
             }
-            if (!m.pagesOf(entry.page()).stream().allMatch(m::taggable)) {
+            if (!m.pagesOf(entry.page()).stream().allMatch(m::taggable)) { // some frame can never have tags
                 return NOT_TAGGABLE;
             }
-            if (m.claim() != null) { // another reservation is in progress
+            if (m.claim() != null) { // another fault is reserving, and holds the mutex
                 return STORAGE_LOCKED;
             }
-            // Migration in Linux locks the folio only after it has allocated the destination. So a folio that awaits
-            // its copy may in fact be unlocked.
+            // A locked folio must wait, unless migration has only allocated its destination so far (awaitsCopy). The
+            // model has locked the folio by then, but Linux locks it only after that allocation.
             Folio folio = m.folio(entry.page());
             return folio.locked() && !folio.awaitsCopy() ? FOLIO_LOCKED : null;
         }
@@ -141,7 +144,8 @@ public final class Storage {
             if (next < blocks.size()) {
                 return Outcome.ok(m.withCall(mm, call.at(blocks.get(next), /* failures= */ 0)));
             }
-            // That was the last block. A new folio is now mapped; for any other, the fault drops its reference.
+            // That was the last block. If the fault has allocated the folio (allocating), it now maps the folio.
+            // Otherwise the folio is mapped already, and the fault only drops its reference.
             Machine out = m.withStorage(call.page()).withCall(mm, null);
             return Outcome.ok(
                     call.allocating()
@@ -174,7 +178,7 @@ public final class Storage {
                 return rejection;
             }
             boolean blockIsEmpty = m.empty(m.call(mm, Reserving.class).next());
-            return why == Why.BUSY && blockIsEmpty ? CANNOT_FAIL : null;
+            return why == Why.BUSY && blockIsEmpty ? CANNOT_FAIL : null; // a block without data cannot be busy
         }
 
         @Override
@@ -184,7 +188,7 @@ public final class Storage {
                 Reserving again = call.at(call.next(), call.tries() + 1);
                 return Outcome.failed(Errno.EAGAIN, m.withCall(mm, again));
             }
-            Machine out = Release.put(m.withCall(mm, null), call.page());
+            Machine out = Release.put(m.withCall(mm, null), call.page()); // give up: end the fault
             if (why != Why.BUSY || call.allocating()) {
                 return Outcome.failed(why == Why.SIGNAL ? Errno.EINTR : Errno.ENOMEM, out);
             }

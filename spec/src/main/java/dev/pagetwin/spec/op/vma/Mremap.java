@@ -39,7 +39,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 @Operation(kernel = "sys_mremap", by = PROGRAM, text = "{mm}: mremap on {va}")
 public record Mremap(
         MmId mm, Va va, int len, int size, @Nullable Va to) implements Op {
-    // This step begins the call; a move keeps its progress in a Call.Moving. A guard returns null to allow its step.
+    // A guard returns null to allow its step in the immutable state m. A move keeps its progress in a Call.Moving.
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Guards.canBeginRangeCall(m, mm, va, len);
@@ -56,11 +56,11 @@ public record Mremap(
             return null; // Shrinking in place is a munmap, which may span several VMAs.
         }
         Vma vma = m.mm(mm).vmas().at(va);
-        if (vma.offset() != null && !m.bounds().inFile(vma.offset(), size)) {
+        if (vma.offset() != null && !m.bounds().inFile(vma.offset(), size)) { // shmem cannot grow past its file
             return OUT_OF_RANGE;
         }
         for (int i = 1; i < Math.min(len, size); i++) {
-            if (!m.mm(mm).vmas().at(va.plus(i)).equals(vma.plus(i))) {
+            if (!m.mm(mm).vmas().at(va.plus(i)).equals(vma.plus(i))) { // plus(i): the same VMA, i pages further on
                 return SPANS_VMAS;
             }
         }
@@ -76,7 +76,7 @@ public record Mremap(
         return null;
     }
 
-    private boolean overlaps(Va place) {
+    private boolean overlaps(Va place) { // whether the new range, at place, overlaps the old range
         return place.index() < va.index() + len && va.index() < place.index() + size;
     }
 
@@ -85,7 +85,7 @@ public record Mremap(
         if (to != null) {
             return Outcome.ok(beginMove(m, new Moving(va, len, to, size)));
         }
-        if (size < len) {
+        if (size < len) { // shrink in place: unmap the tail
             return Outcome.ok(Zap.begin(m, mm, va.plus(size), Guards.last(va, len), ZapReason.MUNMAP));
         }
         Vma vma = m.mm(mm).vmas().at(va);
@@ -116,9 +116,9 @@ public record Mremap(
         out = PmdMappings.splitAcross(out, mm, va, Guards.last(va, len));
         out = PmdMappings.splitAcross(out, mm, va, call.lastMoved());
         int distance = call.to().index() - va.index(); // must be a multiple of the PMD size to keep a PMD
-        if (!Bounds.aligned(distance, m.bounds().order(), Integer.MAX_VALUE)) {
+        if (!Bounds.aligned(distance, m.bounds().order(), Integer.MAX_VALUE)) { // MAX_VALUE: no upper limit
             for (Va page = va; page.index() <= call.lastMoved().index(); page = page.plus(1)) {
-                out = PmdMappings.split(out, mm, page);
+                out = PmdMappings.split(out, mm, page); // no effect unless a PMD maps the page
             }
         }
         return out;
@@ -127,13 +127,13 @@ public record Mremap(
     /** Once the destination is clear, creates the new VMA ({@code copy_vma}) and starts moving PTEs. */
     private static Machine startIfClear(Machine m, MmId mm, Moving call) {
         if (nextPteToClear(m, mm, call) != null) {
-            return m.withCall(mm, call);
+            return m.withCall(mm, call); // a later Clear step zaps that PTE
         }
         Machine out = withVmas(m, mm, call.to(), call.size(), m.mm(mm).vmas().at(call.from()), /* from= */ 0);
         return advance(out, mm, call, call.from());
     }
 
-    /** Maps {@code count} empty pages at {@code first}. They continue the VMA, beginning {@code from} pages into it. */
+    /** Gives {@code count} pages the VMA, as it is from its page {@code from} on. Private pages then expect zeroes. */
     private static Machine withVmas(Machine m, MmId mm, Va first, int count, Vma vma, int from) {
         Mm space = m.mm(mm);
         for (int i = 0; i < count; i++) {
@@ -160,7 +160,7 @@ public record Mremap(
         Mm space = m.mm(mm);
         Va next = space.firstPopulated(from, call.lastMoved());
         if (next != null) {
-            return m.withCall(mm, call.at(next));
+            return m.withCall(mm, call.at(next)); // a later MovePte step moves that PTE
         }
         for (int i = 0; i < call.len(); i++) {
             Va page = call.from().plus(i);
@@ -209,7 +209,7 @@ public record Mremap(
                 return NO_SUCH_MM;
             }
             Moving call = moveInProgress(m, mm);
-            if (call == null || call.next() == null) {
+            if (call == null || call.next() == null) { // no move is in progress, or it is still clearing
                 return NO_SUCH_CALL;
             }
             return table.injects() && call.back() ? CANNOT_FAIL : null; // a rollback cannot fail again
@@ -218,15 +218,15 @@ public record Mremap(
         @Override
         public Outcome step(Machine m) {
             Moving call = m.call(mm, Moving.class);
-            if (table.injects()) {
-                Moving rollback = call.reversed();
+            if (table.injects()) { // the page table allocation is made to fail
+                Moving rollback = call.reversed(); // a move with source and destination exchanged
                 return Outcome.failed(Errno.ENOMEM, advance(m, mm, rollback, rollback.from()));
             }
-            Va from = Guards.guaranteed(call.next());
+            Va from = Guards.guaranteed(call.next()); // not null, as the guard has checked
             Mm space = m.mm(mm);
             Leaf leaf = space.leaves().get(from); // the PMD mapping that starts here, or null
             Mm moved = leaf == null ? space : space.withoutLeaf(from).withLeaf(call.target(from), leaf);
-            List<Va> pages = space.pagesAt(from);
+            List<Va> pages = space.pagesAt(from); // one page, or all pages of the PMD mapping
             for (Va page : pages) {
                 moved = movePte(m, moved, page, call.target(page));
             }
@@ -240,7 +240,7 @@ public record Mremap(
                 return space;
             }
             Content stored = space.ghost().get(from); // null for a shmem page
-            Mm moved = space.withoutPte(from).withPte(to, pte).withPinDisplaced(from);
+            Mm moved = space.withoutPte(from).withPte(to, pte).withPinDisplaced(from); // a pin stays behind
             return stored == null
                     ? moved
                     : moved.withGhost(moved.ghost().with(from, m.zeroContent()).with(to, stored));
