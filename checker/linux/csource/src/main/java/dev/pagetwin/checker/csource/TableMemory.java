@@ -12,7 +12,7 @@ import run.endive.wasm.types.MemoryLimits;
  *
  * <p>Addresses below {@link #TABLES} are ordinary WebAssembly memory. Each access at or above that address is forwarded
  * to an {@link Entries}, as a read or write of a 64-bit word, in program order. For page table code these words are the
- * model's PTEs. Tag stores map their {@code struct page} array there instead.
+ * model's PTEs. For the C code that saves MTE tags, they are the {@code struct page} array instead.
  */
 @SuppressWarnings("removal") // the interface still requires its deprecated methods
 final class TableMemory implements Memory {

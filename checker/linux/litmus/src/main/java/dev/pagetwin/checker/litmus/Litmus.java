@@ -62,6 +62,7 @@ public record Litmus(
         Set<Map<String, String>> partial) {
     public static final String EXTENSION = ".litmus";
 
+    /** The most cases that a test may have. */
     static final int MAX_CASES = Ranges.MAX_VALUES;
 
     /** Matches a {@code setup} line that has {@code swap=} outside a comment. */
@@ -91,9 +92,11 @@ public record Litmus(
         }
 
         /**
-         * The program without the final reads of all pages, which are appended to each case of a test with {@code any}.
+         * The program without its read-back. In a test with {@code any}, each case ends with extra calls that read all
+         * pages back. A case of another test has no such calls, and is returned whole.
          */
         public Program withoutReadBack() {
+            // The test has no "any" line.
             if (choice.places().isEmpty()) {
                 return program;
             }
@@ -112,8 +115,8 @@ public record Litmus(
         }
 
         /**
-         * The facts that the test names. Their calls are numbered as in the test's file, and not as in the program,
-         * where the calls chosen for {@code any} shift them.
+         * The facts that the test names, with their calls numbered as in the test's file. The numbers in the program
+         * can differ, because the calls that replace an {@code any} line shift the later calls.
          */
         public List<Fact> writtenFacts() {
             return facts.named().stream()
@@ -132,7 +135,8 @@ public record Litmus(
 
         /**
          * Whether the case can be compared between two kernels. A case with a fixed delay or a fixed {@code fail-nth}
-         * cannot be, because the same number hits a different place in each build.
+         * cannot be, because the same number hits a different place in each build. With {@code *} in place of the
+         * number, all places are tried, and the case can be compared.
          */
         public boolean comparable() {
             for (int i = 0; i < program.calls().size(); i++) {
@@ -148,10 +152,13 @@ public record Litmus(
             return true;
         }
 
-        /** Whether each variable of {@code limits} has one of the values listed for it. */
-        boolean isWithin(Map<String, List<String>> limits) {
-            return limits.entrySet().stream()
-                    .allMatch(limit -> limit.getValue().contains(values.getOrDefault(limit.getKey(), "")));
+        /**
+         * Whether this case has an allowed value for each variable that a claim restricts. {@code allowedValues} maps
+         * each of these variables to its allowed values.
+         */
+        boolean isWithin(Map<String, List<String>> allowedValues) {
+            return allowedValues.entrySet().stream()
+                    .allMatch(allowed -> allowed.getValue().contains(values.getOrDefault(allowed.getKey(), "")));
         }
     }
 
@@ -173,7 +180,7 @@ public record Litmus(
     }
 
     /**
-     * This test with the sizes {@code cont} and {@code pmd} of a kernel whose pages have so many bytes.
+     * Parses this test again for a page size in bytes, which changes the sizes {@code cont} and {@code pmd}.
      *
      * @throws BadInput if the test cannot run with those sizes
      */
@@ -218,9 +225,11 @@ public record Litmus(
     public boolean rulesOut(Case testCase, Answer outcome) {
         List<Answer> outcomes = List.of(outcome);
         for (Claim claim : claims) {
+            // Only the assume lines that apply to this case's values count.
             if (claim.kind() != Claim.Kind.ASSUME || !testCase.isWithin(claim.limits())) {
                 continue;
             }
+            // The case lacks a call that the assume line names.
             if (!claim.covers(testCase)) {
                 return true;
             }
@@ -241,7 +250,10 @@ public record Litmus(
         return String.valueOf(Path.of(name).getFileName());
     }
 
-    /** Names cases by their values and their choices of {@code any}. Empty if the test has neither. */
+    /**
+     * Describes a set of cases for a message, by the values of their variables and by the calls chosen for {@code any}.
+     * Empty if the test has neither variables nor {@code any}.
+     */
     public String describe(List<Case> chosen) {
         if (!hasAny()) {
             return describeValues(chosen);
@@ -269,6 +281,7 @@ public record Litmus(
     /** Names cases by their values, such as {@code to=33..47 n=1,15}. Empty if there is no variable. */
     public String describeValues(List<Case> chosen) {
         List<String> variables = List.copyOf(cases.get(0).values.keySet());
+        // products() compresses the combinations of values into a few texts with ranges and lists.
         return String.join(
                 "; ",
                 Ranges.products(variables, chosen.stream().map(Case::values).toList()));

@@ -38,6 +38,9 @@ import java.util.function.Predicate;
  *
  * <p>A failure's <em>signature</em> is the line by which a {@code --baseline} file can accept it. The signatures of a
  * patch's failures get a prefix, so that a line which was written for the base does not accept them.
+ *
+ * <p>A <em>design</em> ({@link SourceDesign}) is the compiled files. {@code ModelVerdicts.judge} turns a finding into a
+ * test result: {@code Diverged} into a failure, and {@code Gaps} into INCONCLUSIVE.
  */
 final class SourceVerdict {
     private static final String RANDOM_TEST = "random test";
@@ -72,7 +75,7 @@ final class SourceVerdict {
     RunResult check(RandomCheck.Settings settings) {
         return runAgainstBase(subject -> {
             RandomCheck check = new RandomCheck(subject, compare, settings, context, excusedFailures(subject));
-            // Tell the search how many lines this class will add to its summary.
+            // The search limits the length of its summary, so tell it how many lines this class will add.
             check.leaveRoomFor(
                     () -> setAsideLines(baseFailureNames(design, subject)).size());
             RunResult result = check.run();
@@ -81,7 +84,10 @@ final class SourceVerdict {
         });
     }
 
-    /** The notes on hardware rules that the last {@link #check} found broken, and that only ask for a review. */
+    /**
+     * The hardware rules that the last {@link #check} found broken, but that do not fail it. Each note asks a person to
+     * review the code.
+     */
     List<String> reviewNotes() {
         return reviewNotes;
     }
@@ -99,9 +105,11 @@ final class SourceVerdict {
      */
     RunResult explore(Function<FailureWriter, RunResult> search) {
         List<TestResult> inconclusive = new ArrayList<>();
+        // The search calls this writer with its counterexample (cex), the design that has failed, and notes to print.
         RunResult result = search.apply((cex, failing, notes) -> {
-            if (!failing.failsWithoutPatch(
-                    cex.bounds(), cex.compare(), Run.of(cex.bounds(), failing, cex.compare(), cex.ops()))) {
+            Run replay = Run.of(cex.bounds(), failing, cex.compare(), cex.ops());
+            boolean baseFailsToo = failing.failsWithoutPatch(cex.bounds(), cex.compare(), replay);
+            if (!baseFailsToo) {
                 return withPrefixedSignature(Failures.writer(context).write(cex, failing, notes));
             }
             String reason = "the base fails too (" + cex.divergence().brief()
@@ -137,10 +145,12 @@ final class SourceVerdict {
      */
     private RunResult runAgainstBase(Function<SourceDesign, RunResult> command) {
         RunResult result = command.apply(design);
+        // The files are not patched, so there is nothing to set aside.
         if (signaturePrefix.isEmpty()) {
             return result;
         }
         InheritedFailures base = design.inheritedFailures();
+        // The base is null if the patch adds all the files. After a new failure, the base's failures are not listed.
         if (base == null || result.hasFailed()) {
             return report(result, /* undecidedLeaks= */ List.of(), /* baseFailures= */ Set.of());
         }
@@ -149,8 +159,8 @@ final class SourceVerdict {
             return report(result, /* undecidedLeaks= */ List.of(), baseFailures);
         }
 
-        // If the base fails earlier in a test than the patched code, we cannot tell whether the patch is to blame.
-        // Those tests are reported as INCONCLUSIVE.
+        // The patched code may have failed in a test in which the base fails at an earlier step. We cannot tell then
+        // whether the patch is to blame, so these failures are reported as INCONCLUSIVE.
         List<TestResult> undecidedLeaks = base.undecided().isEmpty()
                 ? List.of()
                 : List.of(ModelVerdicts.judge(new Gaps("leaks", base.undecided())));
@@ -190,6 +200,7 @@ final class SourceVerdict {
         List<String> summary = new ArrayList<>(result.summary());
         summary.addAll(setAsideLines(baseFailures));
         String conclusion = conclusion(result, tests, baseFailures.size());
+        // Add a result for each failure of the base, unless every test was skipped.
         if (tests.stream().anyMatch(test -> !test.isSkipped())) {
             baseFailures.forEach(name -> tests.add(ModelVerdicts.judge(new KnownFailure("base", name))));
         }
@@ -224,12 +235,13 @@ final class SourceVerdict {
         if (result.hasFailed() && result.conclusion().isEmpty()) {
             return "the patch has a failure that its base does not have";
         }
+        // Keep the command's own conclusion only if this class has not changed the verdict.
         return verdict == result.verdict() ? result.conclusion() : "";
     }
 
     /**
-     * A failed result with a signature that the baseline lists. The caller applies the baseline, and so reports it as
-     * accepted.
+     * The result for a failure that the baseline accepts. It is built as an ordinary failure with that signature. The
+     * caller applies the baseline later, and then reports the failure as accepted.
      */
     private static TestResult acceptedFailure(String signature) {
         return ModelVerdicts.judge(new Diverged(RANDOM_TEST, signature)).withSignature(signature);

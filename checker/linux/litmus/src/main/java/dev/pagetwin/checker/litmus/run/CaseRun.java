@@ -62,7 +62,11 @@ final class CaseRun {
 
     private final Litmus.Case testCase;
     private final List<Call> calls;
-    /** The design and the specification, which take each operation together. */
+    /**
+     * The design and the specification, which take each operation together. {@code run.machine()} is the
+     * specification's state, and {@code run.isOver()} means that the run has ended early, as it does when the design
+     * fails.
+     */
     private final LiveRun run;
 
     private final Decisions decisions;
@@ -95,6 +99,7 @@ final class CaseRun {
         this.releaseChoice = new ReleaseChoice(decisions, testCase.program().setup(), limits);
         this.settings = new GuestSettings(testCase.program());
         for (int call = 0; call < calls.size(); call++) {
+            // The names of the facts that this call must report.
             Set<String> shown = testCase.facts().shownBy(call, calls.get(call));
             facts.add(new CallFacts(calls.get(call), shown, settings.plans().shownGranules(), data, limits));
         }
@@ -124,9 +129,9 @@ final class CaseRun {
     }
 
     /**
-     * Stops exploring alternatives if an earlier run has reached the same state. Most choices of readahead make no
-     * difference once the pages are back in memory. Without this check, the number of runs would be the product of the
-     * choices of all swap-ins.
+     * Stops branching if an earlier run has reached the same state, since that run has covered all that can follow.
+     * This matters for swap readahead: most of its choices make no difference once the pages are back in memory.
+     * Without this check, the number of runs would be the product of the choices of all swap-ins.
      */
     private void mergeWithEarlierRun(int nextCall) {
         if (hadChoiceOfReadahead && !run.isOver()) {
@@ -141,6 +146,7 @@ final class CaseRun {
     /** The outcome so far: the facts that the calls have shown, and the counters and costs that the test asks for. */
     private Answer outcome() {
         Answer shown = new Answer(facts.stream().map(CallFacts::shown).toList());
+        // The lambda supplies each counter or cost that the test names, from the call that it belongs to.
         return testCase.facts()
                 .outcomeOf(shown, (measure, fact) -> facts.get(fact.call()).measure(fact.name()));
     }
@@ -154,7 +160,8 @@ final class CaseRun {
             // This list has the running thread's moves first, and then the other thread's moves.
             List<PlanMove> moves = moves(running);
             int ownMoves = moves.size();
-            // Stay with this thread only if it is in mid-call, and its single next move must not be preempted.
+            // Offer the other thread's moves too, except in one case: this thread is in the middle of a call, has
+            // exactly one next move, and must not be preempted before that move.
             boolean maySwitchThread = ownMoves != 1 || running.current == null || isPreemptible(moves.get(0));
             if (maySwitchThread) {
                 moves.addAll(moves(other));
@@ -163,7 +170,8 @@ final class CaseRun {
                 throw new ModelLacks("a way to go on with " + calls.get((running.isDone() ? other : running).call));
             }
             hadChoiceOfReadahead |= moves.size() > 1 && moves.stream().anyMatch(move -> move.op() instanceof Readahead);
-            // A move of the other thread is a preemption only if the running thread has started and could go on.
+            // Tell decisions.choose() from which index on the moves are preemptions. A move of the other thread is a
+            // preemption only if the running thread has started and could go on. moves.size() means that none is.
             int firstPreempting = ownMoves > 0 && hasStarted ? ownMoves : moves.size();
             int chosen = decisions.choose(moves.size(), firstPreempting);
             if (chosen >= ownMoves) {
@@ -175,13 +183,15 @@ final class CaseRun {
     }
 
     /**
-     * Whether the other thread may run before this move, in the middle of a call. There are two exceptions. Before an
-     * mmap or mprotect step, the call still holds {@code mmap_lock} from unmapping the range or from changing the
-     * previous VMA. Before a return without a signal, a switch is pointless, because the timing of the return changes
-     * nothing.
+     * Whether the other thread may run before this move, in the middle of a call. It may, with two exceptions:
+     *
+     * <ul> <li>Before an mmap or mprotect operation. The call still holds {@code mmap_lock} there, from unmapping the
+     * range or from changing the previous VMA. <li>Before the end of a call that gets no signal. The moment at which
+     * such a call returns changes nothing. </ul>
      */
     private static boolean isPreemptible(PlanMove move) {
         Op op = move.op();
+        // A move without an operation ends the call. Its remarks are the values that it reports.
         if (op == null) {
             return move.remarks().stream()
                     .anyMatch(remark -> remark.kind() == Remark.Kind.SIGNAL
@@ -260,6 +270,7 @@ final class CaseRun {
         current.make(move, run);
         releaseChoice.afterStep(run.machine());
         dirtyBits.afterStep(op, before, run.machine());
+        // twin().result() is the result of the operation that was just taken.
         boolean hasSucceeded = run.twin().result().equals(Result.OK);
         if (hasSucceeded) {
             callFacts.count(op, before, run.machine());
@@ -270,9 +281,11 @@ final class CaseRun {
 
     /** Checks the state after a call for limits, and completes the call's facts. */
     private void endCall(Call call, CallFacts callFacts) {
+        // On a machine with large folios: Linux may have a VMA boundary inside a folio where the model has none.
         if (run.machine().bounds().order() > 0 && vmaOrigins.hasBoundaryInFolio(run.machine())) {
             limits.add(PlanLimit.UNMERGED_VMAS);
         }
+        // Linux frees slots more eagerly once swap is half full, and the model does not follow that.
         if (settings.isSwapHalfFull(run.machine())) {
             limits.add(PlanLimit.HALF_FULL_SWAP);
         }

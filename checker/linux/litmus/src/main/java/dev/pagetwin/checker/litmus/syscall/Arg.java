@@ -18,6 +18,11 @@ import java.util.Locale;
  *
  * <p>The least value is the default. The <em>test range</em> is the range of addresses that a program works on. A
  * <em>granule</em> is the part of a page that has one MTE tag. The <em>base</em> is the kernel without the patch.
+ *
+ * <p>The <em>setup</em> is the line of settings with which a program starts. The <em>specification</em> predicts what
+ * each call may return, and the <em>model</em> is pagetwin's executable model of Linux's memory management.
+ * {@code Compatibility} compares a patched kernel with the base. In a <em>race</em>, some calls run in a second thread
+ * while the first thread is in a call.
  */
 public enum Arg {
     // The process, and the pages that a call works on.
@@ -220,7 +225,7 @@ public enum Arg {
         return valueOf(text.toUpperCase(Locale.ROOT).replace('-', '_'));
     }
 
-    /** A phrase for legends and lists. */
+    /** The argument's help text. */
     public String meaning() {
         return meaning;
     }
@@ -238,12 +243,12 @@ public enum Arg {
         return words;
     }
 
-    /** The name in a counterexample, such as {@code fail-nth}. */
+    /** The argument's name as a program writes it, such as {@code fail-nth}. */
     public String text() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** A value as a counterexample spells it. */
+    /** A value as a program writes it: its name, or else its number. */
     public String text(int value) {
         return words.isEmpty() ? Integer.toString(value) : words.get(value);
     }

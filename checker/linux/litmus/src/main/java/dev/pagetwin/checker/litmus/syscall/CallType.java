@@ -200,10 +200,11 @@ public enum CallType {
     }
 
     /**
-     * Whether the call must leave all data, tags and VMAs as they are, and only {@code Compatibility} limits its
-     * result.
+     * Whether the call must leave all data, tags and VMAs as they are, and may return anything. Only the comparison
+     * with the unpatched kernel ({@code Compatibility}) then limits its result.
      */
     public boolean invisible() {
+        // A rule's judge is the function that checks a call's result. Rules derived from INVISIBLE share its judge.
         return rule.judge() == Rule.INVISIBLE.judge();
     }
 
@@ -213,8 +214,8 @@ public enum CallType {
     }
 
     /**
-     * Whether the call is a memory access. Such a call changes no VMA, and in a race the values that it has read show
-     * when it took effect.
+     * Whether the call is a memory access, such as a load or a store. An access changes no VMA. In a race, the values
+     * that an access has read show at which moment it took effect.
      */
     public boolean access() {
         boolean touchesMemory = this == READ || this == COREDUMP || byGuest() || takes(Arg.GRANULE);
@@ -223,6 +224,7 @@ public enum CallType {
 
     /** Whether the call is an access that reports a granule's data or its tag, as {@code field} says. */
     public boolean reads(Content.Field field) {
+        // An access with a file offset, and with no data to write, is a read of the file.
         boolean readsFile = access() && takes(Arg.OFF) && !takes(Arg.DATA);
         return readsMapped(field) || (readsFile && field == Content.Field.DATA);
     }
@@ -232,7 +234,10 @@ public enum CallType {
         return has(field == Content.Field.TAG ? CallFlag.READS_TAGS : CallFlag.READS_DATA);
     }
 
-    /** Whether the access is a KVM guest's, or made on its behalf. It sees tags whatever the VMA. */
+    /**
+     * Whether the access is made by a KVM guest, or on its behalf. Such an access sees tags even in a VMA without
+     * {@code PROT_MTE}.
+     */
     public boolean byGuest() {
         return has(CallFlag.BY_GUEST);
     }
@@ -267,7 +272,7 @@ public enum CallType {
         };
     }
 
-    /** Whether the call is made in order to be refused. */
+    /** Whether the call makes an invalid request on purpose, to test that the kernel refuses it. */
     public boolean refusal() {
         return this == MTE_REFUSAL || this == GUEST_REFUSAL;
     }

@@ -16,6 +16,10 @@ import java.util.stream.Stream;
  * settings in the call's arguments, goes through the event that {@link Arg#ACROSS} names (a fork, for example),
  * observes one thing, and ends. So the right result depends on the arguments alone, and {@link Memory} needs no thread
  * state.
+ *
+ * <p>A rule checks the result of a call. {@code rule.limitedTo(condition)} says that the rule defines only the calls
+ * that meet the condition. {@code call.has(arg)} is true if an argument differs from its default, and
+ * {@code call.word(arg)} gives the name of its value.
  */
 public final class ThreadAbi {
     /** The allocation tag of the granule that {@code mte.access} uses. */
@@ -35,9 +39,9 @@ public final class ThreadAbi {
             returning(ThreadAbi::expectedState, ThreadAbi::stateText).limitedTo((memory, call) -> canShow(call));
 
     /**
-     * {@code mte.access} makes one access under the thread's tag check mode. If the thread allows both modes, the CPU's
-     * preferred mode decides. The call must then set the preferred mode itself, since we do not know the machine's
-     * current setting.
+     * {@code mte.access} makes one access under the thread's tag check mode. Two kinds of call are left undefined. If
+     * the thread allows both modes, the CPU's preferred mode decides, so the call must set that mode: we do not know
+     * the machine's own setting. And {@code amid=yes} is only for accesses by the kernel.
      */
     static final Rule ACCESS = returning(ThreadAbi::expectedEffects, (call, result) -> effectsText(result))
             .limitedTo((memory, call) -> !call.is(Arg.CHECKS, "both") || call.has(Arg.PREFERRED))
@@ -45,8 +49,9 @@ public final class ThreadAbi {
                     (memory, call) -> !call.has(Arg.AMID) || call.word(Arg.BY).startsWith("kernel"));
 
     /**
-     * {@code mte.pointer} passes a pointer to a system call, and returns 1 if that call has acted on the address. A
-     * tagged pointer must be refused where it {@link #couldMakeAlias}.
+     * {@code mte.pointer} passes a pointer to a system call. The result is 1 if the system call has acted on the
+     * address, and 0 if it has refused. It must refuse exactly if the pointer is tagged and {@link #couldMakeAlias}
+     * holds.
      */
     static final Rule POINTER = returning(
             call -> couldMakeAlias(call) && call.has(Arg.TAG) ? 0 : 1,
@@ -98,6 +103,7 @@ public final class ThreadAbi {
      */
     private static Call settingsAfterEvent(Call call) {
         return switch (call.word(Arg.ACROSS)) {
+            // A call without arguments has the default settings.
             case "exec" -> Call.of(call.type());
             case "handler" -> call.with(Arg.TCO, false);
             default -> call;
@@ -108,6 +114,7 @@ public final class ThreadAbi {
     private static long expectedState(Call call) {
         Call settings = settingsAfterEvent(call);
         return switch (call.word(Arg.SHOW)) {
+            // The settings, packed as in the argument of PR_SET_TAGGED_ADDR_CTRL.
             case "control", "regset" ->
                 settings.get(Arg.ENABLE)
                         | settings.get(Arg.CHECKS) << PR_MTE_TCF_SHIFT
@@ -117,7 +124,9 @@ public final class ThreadAbi {
             // The result has a bit for each tag that was generated. An empty mask generates only tag 0, which is the
             // result 1.
             case "generated-tags" -> Math.max(settings.get(Arg.INCLUDE), 1);
+            // The initial stack and data have no PROT_MTE.
             case "initial-tags" -> 0;
+            // HWCAP2_MTE is set.
             case "hwcap" -> 1;
             // The thread stores through a wrong tag right before the event. It must get exactly one signal, unless
             // PSTATE.TCO turns the check off. No other thread may get a signal.
@@ -137,6 +146,7 @@ public final class ThreadAbi {
         if (!mode.equals("asymm")) {
             return mode;
         }
+        // The asymmetric mode checks writes asynchronously, and reads synchronously.
         return writes ? "async" : "sync";
     }
 
@@ -148,14 +158,18 @@ public final class ThreadAbi {
     private static long expectedEffects(Call call) {
         Call settings = settingsAfterEvent(call);
         String by = call.word(Arg.BY);
+        // A pointer with the right tag passes every check, which is the same as no check.
         String mode = call.get(Arg.TAG) == MEMORY_TAG ? "none" : checkMode(settings, by.endsWith("store"));
         if (by.startsWith("kernel")) {
+            // The kernel accepts a tagged pointer only from a thread that has enabled the tagged address ABI.
             boolean lacksTaggedAbi = call.has(Arg.TAG) && !settings.has(Arg.ENABLE);
             boolean refused = mode.equals("sync") || lacksTaggedAbi;
             return bits(refused ? Effect.EFAULT : Effect.ACCESS);
         }
         boolean handled = !call.is(Arg.SIGSEGV, "blocked") && !call.is(Arg.SIGSEGV, "ignored");
         Effect address = call.is(Arg.SIGSEGV, "tag-bits") && call.has(Arg.TAG) ? Effect.TAGGED_SI_ADDR : Effect.SI_ADDR;
+        // PSTATE.TCO turns the checks off. A synchronous fault prevents the access, and kills a thread that blocks or
+        // ignores SIGSEGV. An asynchronous fault is reported after the access, and without an address.
         return switch (settings.has(Arg.TCO) ? "none" : mode) {
             case "sync" -> handled ? bits(Effect.SEGV_MTESERR, address) : bits(Effect.DEATH);
             case "async" -> bits(Effect.ACCESS) | (handled ? bits(Effect.SEGV_MTEAERR, Effect.NULL_SI_ADDR) : 0);
@@ -207,6 +221,7 @@ public final class ThreadAbi {
     private static Memory judgeRefusal(Memory memory, Call call, Observation seen) throws Violation {
         String target = call.word(Arg.OF);
         if (target.endsWith("untagged") && Errno.text(seen.result()).equals("EOPNOTSUPP")) {
+            // A judge accepts a result by returning the state after the call, which is unchanged here.
             return memory;
         }
         // A kernel that announces the store-only mode in HWCAP3 must accept the request. The call then returns 1.
@@ -219,6 +234,7 @@ public final class ThreadAbi {
             case "undumpable" -> "EPERM";
             default -> "EINVAL";
         };
+        // With a short buffer, the request succeeds for the tags that fit. Every other request gets its error.
         return Rule.returns(target.endsWith("short") ? SHORT_BUFFER : Errno.result(error), memory, seen);
     }
 

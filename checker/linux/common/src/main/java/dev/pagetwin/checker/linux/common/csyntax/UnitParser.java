@@ -22,6 +22,10 @@ import java.util.Set;
  * </ul>
  *
  * <p>Nothing ends while a bracket is open, so an initialiser or a struct's body stays in one unit.
+ *
+ * <p>A <em>unit</em> is a small piece of code, such as a statement, a label, a brace or a definition. The <em>head</em>
+ * of a branch or loop is the part before its body, such as {@code if (x)}; its kind is {@code CONTROL}. The
+ * <em>words</em> of a unit are the texts of its tokens.
  */
 final class UnitParser {
     private static final Set<String> CONTROL_KEYWORDS = Set.of("if", "for", "while", "switch");
@@ -49,15 +53,18 @@ final class UnitParser {
 
     private UnitParser() {}
 
+    /** Groups the tokens of a file into units. {@code assembly} says whether the file is assembly, and not C. */
     static List<Unit> parse(List<Token> tokens, boolean assembly) {
         UnitParser parser = new UnitParser();
         List<Token> line = new ArrayList<>();
         for (int i = 0; i < tokens.size(); i++) {
             Token token = tokens.get(i);
             if (!token.directive() && !assembly) {
+                // A token of C. The last token of the file is treated as if a semicolon followed.
                 parser.accept(token, i + 1 < tokens.size() ? tokens.get(i + 1).text() : ";");
                 continue;
             }
+            // A token of a directive or of assembly. Collect the line up to its end-of-line marker.
             line.add(token);
             if (token.text().equals(Token.END)) {
                 parser.units.add(token.directive() ? directive(line) : parser.assemblyLine(line));
@@ -74,6 +81,7 @@ final class UnitParser {
         if (word.equals("define")) {
             return Unit.of(Kind.DEFINITION, line.get(2).text(), /* depth= */ 0, line);
         }
+        // Matches if, ifdef, ifndef, elif, else and endif.
         boolean isConditional = word.matches("if.*|el.*|endif");
         return Unit.of(isConditional ? Kind.CONDITIONAL : Kind.DECLARATION, /* name= */ "", /* depth= */ 0, line);
     }
@@ -107,9 +115,12 @@ final class UnitParser {
     /** Takes one token of C. {@code next} is the text of the token after it. */
     private void accept(Token token, String next) {
         String text = token.text();
+        // In a function, "}" closes a block unless it closes a pending bracket, as in an initialiser. A "}" in the
+        // first column always closes a block.
         if (text.equals("}") && depth > 0 && (openBrackets == 0 || token.firstColumn())) {
             closeBlock(token);
         } else if (text.equals("{") && openBrackets == 0 && opensBlock()) {
+            // Outside a function, the pending tokens are the signature of the function that begins here.
             endUnit(depth == 0 ? Kind.SIGNATURE : Kind.STATEMENT, depth == 0 ? functionName() : "");
             // The head of a branch or loop has raised the depth already.
             boolean followsControlHead = !units.isEmpty() && units.get(units.size() - 1).is(Kind.CONTROL);
@@ -131,11 +142,15 @@ final class UnitParser {
         }
     }
 
-    /** A macro call at file scope may lack its semicolon. It then ends where "static" follows. */
+    /**
+     * Whether a token ends a unit outside a function. A semicolon does. A macro call may lack its semicolon, so a
+     * closing parenthesis also does if {@code static} follows.
+     */
     private static boolean endsTopLevelUnit(String text, String next) {
         return text.equals(";") || (text.equals(")") && next.equals("static"));
     }
 
+    /** Ends the pending statement, adds the unit for a closing brace, and returns to the enclosing block. */
     private void closeBlock(Token brace) {
         endUnit(Kind.STATEMENT, "");
         // Counting braces is unreliable, because both arms of an #ifdef may open the same block. So a closing brace in
@@ -165,7 +180,8 @@ final class UnitParser {
      */
     private void endInsideFunction(String text, String next) {
         String first = pending.get(0).text();
-        // A call without a semicolon is a loop macro, such as for_each_vma().
+        // A loop macro, such as for_each_vma(), looks like a call, but is followed by a brace or a name and not by a
+        // semicolon. "return (x) y" and "typeof(x) y" look the same, and so are excluded.
         boolean isLoopMacro = pending.size() > 2
                 && pending.get(1).text().equals("(")
                 && Token.isName(first)
@@ -175,8 +191,10 @@ final class UnitParser {
         boolean endsHead = text.equals(")") && !next.equals(";") && (CONTROL_KEYWORDS.contains(first) || isLoopMacro);
         if (text.equals(";")) {
             endUnit(Kind.STATEMENT, "");
+            // The statement also ends the body of any branch or loop without braces.
             depth = openBlocks.element();
         } else if (text.equals(":") && (first.equals("case") || pending.size() == 2)) {
+            // Either "case X:", or a name and a colon. Any other colon belongs to an expression.
             endUnit(Kind.LABEL, "");
         } else if (text.equals("do") || text.equals("else") || endsHead) {
             endUnit(Kind.CONTROL, "");
@@ -191,9 +209,11 @@ final class UnitParser {
     private void endOutsideFunction() {
         List<String> words = pendingWords();
         int brace = words.indexOf("{");
+        // "enum {" or "enum name {": the keyword is one of the two words before the brace.
         if (brace > 0 && words.subList(Math.max(0, brace - 2), brace).contains("enum")) {
             addEnumerators(brace);
         } else if (words.stream().limit(2).anyMatch(word -> word.startsWith("DEFINE_")) && words.contains("(")) {
+            // The macro, which may follow "static", defines the name that is its first argument.
             endUnit(Kind.DEFINITION, words.get(words.indexOf("(") + 1));
         } else if (brace < 0 && onlyDeclares(words)) {
             endUnit(Kind.DECLARATION, "");
@@ -208,7 +228,10 @@ final class UnitParser {
         return !words.contains("=") && (words.contains("(") || words.contains("extern") || isForwardDeclaration);
     }
 
-    /** The last name of a typedef, or else the last name before an initialiser, an array size or a body. */
+    /**
+     * The name that a definition defines. For a typedef, that is its last name. Otherwise it is the last name before an
+     * initialiser, an array size, a body or a closing parenthesis. Attributes do not count as names.
+     */
     private static String definedName(List<String> words) {
         boolean isTypedef = words.contains("typedef");
         String name = "";
@@ -227,6 +250,7 @@ final class UnitParser {
     private void addEnumerators(int brace) {
         int start = brace + 1;
         for (int i = start; i < pending.size(); i++) {
+            // A comma or the closing brace ends the enumerator that begins at "start".
             if (",}".contains(pending.get(i).text())) {
                 if (Token.isName(pending.get(start).text())) {
                     units.add(Unit.of(Kind.DEFINITION, pending.get(start).text(), 0, pending.subList(start, i)));
