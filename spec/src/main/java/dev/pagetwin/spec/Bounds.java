@@ -12,21 +12,23 @@ import java.util.List;
 import org.apiguardian.api.API;
 
 /**
- * The size of the modelled machine. Counts are at least 1 unless stated otherwise.
+ * The size of the modelled machine: how many it has of each kind of thing. Counts are at least 1 unless stated
+ * otherwise. Things are numbered from 0, and methods such as {@link #pfns} list all ids of one kind.
  *
  * @param mms address spaces, at most 26
  * @param vas virtual pages of each address space, at most {@link Va#MAX}
  * @param pages page frames, at most {@link Pfn#MAX}
  * @param slots swap slots, at most {@link SlotId#MAX}
- * @param granules tag granules per page, at most 4096
+ * @param granules memory tags per page, at most 4096. A granule is the piece of a page that has one tag
  * @param tags tag values in use, from 0, at most 16
- * @param data data values in use, from 0, at most 16
- * @param profile the design and configuration options
+ * @param data data values in use, from 0, at most 16. The model reduces the data of a page to one such number
+ * @param profile the kernel's configuration, such as when it saves tags and whether its swap device is synchronous
  * @param offsets pages of the shmem file, at most 1024; 0 is no file
  * @param order the largest order of a folio, 0 if every folio is one page. Presets use smaller orders than the kernel,
  *     whose smallest large anonymous folio has order 2
  * @param devices swap devices, at most 29, between which the slots are divided evenly, in order
- * @param cont {@code CONT_PTES}, a power of two; 0 disables contpte. Only the hardware monitors depend on it
+ * @param cont {@code CONT_PTES}: how many PTEs form a contpte block, which shares one TLB entry. A power of two, or 0\n
+ *     *     to disable contpte. It affects only the checks of hardware rules, not what a step does
  * @param regions the regions of dynamic tag storage, each a range of data pages and the pages that hold their tags. The
  *     list is empty if every page has fixed tag storage
  */
@@ -109,6 +111,7 @@ public record Bounds(
                 /* regions= */ List.of());
     }
 
+    /** Throws unless the value is from 1 to {@code most}. */
     private static void check(String name, int value, int most) {
         if (value < 1 || value > most) {
             throw new IllegalArgumentException(name + "=" + value + " is not 1 to " + most);
@@ -155,7 +158,7 @@ public record Bounds(
         return len >= 1 && va.index() + len <= vas;
     }
 
-    /** Whether the 2^order ids from {@code first} are naturally aligned and below {@code count}. */
+    /** Whether {@code first} is a multiple of 2^order, and the 2^order numbers from it are all below {@code count}. */
     public static boolean aligned(int first, int order, int count) {
         int size = 1 << order;
         return (first & (size - 1)) == 0 && first + size <= count;
@@ -202,7 +205,7 @@ public record Bounds(
         return new Bounds(mms, vas, pages, slots, granules, tags, data, profile, offsets, order, devices, cont, value);
     }
 
-    /** {@code CONT_PTES}: PTEs per contpte block; defaults to the size of the largest folio in pages. */
+    /** The PTEs in a contpte block. If contpte is disabled, returns the pages in the largest folio instead. */
     public int contPtes() {
         return cont == 0 ? 1 << order : cont;
     }

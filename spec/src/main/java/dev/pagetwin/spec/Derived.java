@@ -19,9 +19,15 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The facts that are derived from a {@link Machine}'s state instead of being stored in it: folio membership, map
- * counts, reference counts and swap counts. Since they are computed from the PTEs and calls each time, they cannot get
- * out of step. {@code Machine} is the only implementation; the interface keeps these queries in a file of their own.
+ * The values that are computed from the model's state, a {@link Machine}, instead of being stored in it: folio
+ * membership, map counts, reference counts and swap counts. Since they are computed from the PTEs and calls each time,
+ * they cannot get out of step. {@code Machine} is the only implementation; the interface keeps these queries in a file
+ * of their own.
+ *
+ * <p>The inherited {@code folios()} maps the head page of each allocated folio to that folio, and {@code mms()} holds
+ * the address spaces. A <em>call</em> is a system call or fault that is in progress there. In these maps {@code get}
+ * returns null for a missing key, {@code at} requires the key, and {@code sum}, {@code count}, {@code any} and
+ * {@code first} look at the values.
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueries {
@@ -37,7 +43,8 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     /** The head page of the page's folio ({@code folio_page}); a free page is its own head. */
     default Pfn head(Pfn page) {
         for (int order = 1; order <= bounds().order(); order++) {
-            // A folio is naturally aligned, so its head is the page rounded down to the folio's size.
+            // A folio is aligned to its size. So round the page down to a multiple of 2^order, and see whether a folio
+            // that is large enough begins there.
             Pfn head = Pfn.of((page.index() >> order) << order);
             Folio folio = folios().get(head);
             if (folio != null && folio.order() >= order) {
@@ -104,6 +111,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
 
     /** How many pins are on the pages of the page's folio. */
     default int pinsOfFolio(Pfn page) {
+        // The test for no pins is only a shortcut.
         return mms().sum(mm -> mm.pins().isEmpty()
                 ? 0
                 : mm.pins().count(pin -> head(pin.page()).equals(head(page))));
@@ -125,7 +133,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
         return moved ? folio(page).destination().plus(page.index() - head(page).index()) : page;
     }
 
-    /** How many swap entries refer to the slot, the shmem file's too: what the low bits of {@code swap_map} count. */
+    /** The slot's swap count: how many swap entries refer to it, in page tables and in the shmem file. */
     default int users(SlotId slot) {
         return file().users(slot) + mms().sum(mm -> mm.users(slot));
     }
@@ -149,6 +157,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
      */
     default int mappingsWithoutRef(Pfn page) {
         Pfn head = head(page);
+        // Find the present PMD mappings whose first page is the folio's head, and count the tail pages of each.
         return mms().sum(mm -> mm.leaves().isEmpty()
                 ? 0
                 : mm.leaves().keys().stream()
@@ -171,6 +180,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     default @Nullable Pfn cachedAt(SlotId slot) {
         Pfn head = folios().first(folio -> folio.caches(slot));
         SlotId first = head == null ? null : folio(head).slot();
+        // The page is as far from the head page as the slot is from the folio's first slot.
         return head == null || first == null ? null : head.plus(slot.index() - first.index());
     }
 
@@ -182,6 +192,8 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     /** Whether the slot belongs to one of the pages of the folio that the fault has read. */
     private boolean readsSlot(Call.SwappingIn fault, SlotId slot) {
         Pfn page = fault.page();
+        // The folio's pages and slots run in parallel. So the slot belongs to the folio if the folio has a page that is
+        // as far from the faulting page as the slot is from the faulting slot.
         int distance = slot.index() - fault.slot().index();
         return page != null && pagesOf(page).stream().anyMatch(subpage -> subpage.index() - page.index() == distance);
     }
@@ -199,7 +211,10 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
         return page == null ? null : file().offsetOf(migrationTarget(page));
     }
 
-    /** The expected content at the address: the last store by this process or, for shmem, by any. */
+    /**
+     * The content that a load from the address must return: what this process last stored there or, for shmem, what any
+     * process did. The state records that in its {@code ghost} maps, which a real kernel does not have.
+     */
     default Content stored(MmId id, Va va) {
         Offset offset = offset(id, va);
         Content ghost = offset == null ? mm(id).ghost().get(va) : file().ghost().at(offset);

@@ -67,15 +67,18 @@ import dev.pagetwin.impl.path.vma.TagInit;
 import dev.pagetwin.impl.path.vma.Zap;
 
 /**
- * All code paths of a kernel. Their public methods are <em>steps</em>: atomic operations between which other threads
- * may run. A step is deterministic, takes every choice as an argument and returns a
+ * All code paths of the model kernel. A <em>path</em> is a class for one activity, such as mmap or reclaim. Their
+ * public methods are <em>steps</em>: atomic operations between which other threads may run. A step is deterministic,
+ * because every choice, such as which frame to allocate, is one of its arguments. It returns a
  * {@link dev.pagetwin.impl.ResultCode}. Each has an operation of the same name in the specification.
  *
  * <p>Each field is one path, named after its class. The checker finds a step by that name: the operation
- * {@code Reclaim.Unmap} runs {@code reclaim.unmap(...)}. The constructor creates each path through {@link Paths}, which
- * may substitute a subclass with a seeded bug.
+ * {@code Reclaim.Unmap} runs {@code reclaim.unmap(...)}. The constructor creates each path with
+ * {@code paths.make(type, core, constructor)}. That normally just calls the constructor. To test the checker, it can
+ * instead return a subclass of {@code type} with a deliberate bug.
  */
 public class KernelPaths {
+    /** The kernel's state, on which all paths work. */
     protected final Core core;
 
     public final Mmap mmap;
@@ -201,6 +204,7 @@ public class KernelPaths {
         largeSwapIn = paths.make(LargeSwapIn.class, core, LargeSwapIn::new);
         tagRange = paths.make(TagRange.class, core, TagRange::new);
         tagHeap = paths.make(TagHeap.class, core, TagHeap::new);
+        // Some paths build on others. They get the instances from above, so that a bug in those affects them too.
         swapInFree = paths.make(SwapInFree.class, core, k -> new SwapInFree(k, swapIn));
         migrateAlloc = paths.make(MigrateAlloc.class, core, k -> new MigrateAlloc(k, migrate));
         taggedAlloc = paths.make(TaggedAlloc.class, core, TaggedAlloc::new);

@@ -14,6 +14,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A complete flush has three parts, all on one CPU: a {@code DSB} that makes the store visible to table walkers, a
  * {@code TLBI} that covers the entry, and a {@code DSB} that waits for the {@code TLBI}. This class follows that
  * sequence, and remembers the best attempt so far, so that a report can say what was missing.
+ *
+ * <p>An {@code Entry} is a place in a page table: its ASID, its first virtual {@code page}, and how many {@code pages}
+ * it covers. A {@link Descriptor} is a valid value there, which maps memory (a <em>leaf</em>) or points to the next
+ * {@code table}. {@code store.now()} is the value that the store wrote, or null if the store cleared the entry. A
+ * <em>contiguous block</em> is a group of PTEs with {@code PTE_CONT}, which may share one TLB entry.
  */
 final class StaleTranslation {
     /** The store that overwrote the entry. */
@@ -31,8 +36,9 @@ final class StaleTranslation {
     boolean restored;
 
     /**
-     * The last store that made this entry valid again after its contiguous block was cleared and not yet flushed, or
-     * null. Once this is set, the translation stays stale until a flush, even if an equivalent descriptor is written.
+     * Set if a thread has cleared a contiguous block and made it valid again without a flush in between. It is then the
+     * latest store to this entry, and otherwise null. Once it is set, only a flush ends the stale translation, even if
+     * an equivalent descriptor is written.
      */
     @Nullable
     Stored setAgain;
@@ -92,15 +98,16 @@ final class StaleTranslation {
         if (!tlbi.covers(entry)) {
             return Shortfall.OTHER_ADDRESS;
         }
-        // The hint is the size of the leaf entries to flush. The leaves below a table are smaller than its entry.
+        // A TLBI may carry a hint: the size in pages of the leaves to flush. For a leaf that must be the entry's own
+        // size. For a table it must be smaller, as the leaves below the table are. ANY means no hint.
         boolean rightLevel = held.table() ? tlbi.hint() < entry.pages() : tlbi.hint() == entry.pages();
         if (tlbi.hint() != Invalidated.ANY && !rightLevel) {
             return Shortfall.OTHER_LEVEL;
         }
-        if (held.table() && tlbi.lastLevel()) {
+        if (held.table() && tlbi.lastLevel()) { // this TLBI flushes only leaves
             return Shortfall.LAST_LEVEL_ONLY;
         }
-        if (tlbi.local() && store.mayBeCachedBeyond(tlbi.cpu())) {
+        if (tlbi.local() && store.mayBeCachedBeyond(tlbi.cpu())) { // another CPU may hold the translation too
             return Shortfall.LOCAL_ONLY;
         }
         return (cpusPastFirstDsb & bitOf(tlbi.cpu())) != 0 ? Shortfall.NO_DSB_AFTER : Shortfall.NO_DSB_BEFORE;
@@ -108,9 +115,10 @@ final class StaleTranslation {
 
     /** Applies a barrier, and returns whether that completes the flush. */
     boolean applyBarrier(Barrier dsb) {
-        if (dsb.local() && store.mayBeCachedBeyond(dsb.cpu())) {
+        if (dsb.local() && store.mayBeCachedBeyond(dsb.cpu())) { // the barrier does not reach the other CPUs
             return false;
         }
+        // Any DSB can be the first of a flush. Only a full DSB, which also waits for TLBIs, can be the last.
         cpusPastFirstDsb |= bitOf(dsb.cpu());
         return dsb.full() && (cpusPastTlbi & bitOf(dsb.cpu())) != 0;
     }
@@ -131,7 +139,7 @@ final class StaleTranslation {
         if (staleEntry.page() == entry.page() && staleEntry.pages() == entry.pages()) {
             return !held.hasSameMappingAs(installed);
         }
-        long oldReach = staleEntry.reach(held);
+        long oldReach = staleEntry.reach(held); // in pages; a contiguous PTE reaches its whole block
         long newReach = entry.reach(installed);
         // Each range is a power of two, aligned to its size. So they overlap exactly if both addresses lie in the same
         // range of the larger size, that is, if their XOR is below that size.
@@ -165,6 +173,7 @@ final class StaleTranslation {
 
     /** Whether user space can make an access through this translation that the call forbids. */
     boolean allowsRevokedAccess(MmuEvent.Revoking call) {
+        // The call forbids either all accesses (reads) or only writes. A dirty descriptor permits writes.
         return held.user() && (call.reads() || held.dirty());
     }
 
@@ -179,6 +188,7 @@ final class StaleTranslation {
 
     /** Whether the old and the new descriptor map the same memory, with different mapping sizes. */
     boolean differsOnlyInSize(Entry entry, Descriptor installed) {
+        // A huge mapping has replaced a table, or the reverse. The leaves below the table are not compared.
         if (held.table() != installed.table()) {
             return true;
         }
@@ -192,7 +202,7 @@ final class StaleTranslation {
     boolean stillReaches(long first, long count) {
         // The latest known value of the page table entry; null if the entry is invalid.
         Descriptor now = (setAgain == null ? store : setAgain).now();
-        long frames = held.table() ? 1 : store.entry().pages();
+        long frames = held.table() ? 1 : store.entry().pages(); // a table descriptor reaches the one frame of its table
         return held.frame() < first + count
                 && first < held.frame() + frames
                 && (now == null || !now.hasSameMappingAs(held));

@@ -17,12 +17,13 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A named configuration of the model: its size, and the operations that are enabled. With all operations, even tiny
- * bounds are too large for an exhaustive search, so each preset picks a few.
+ * A named configuration of the model: its size, and the operations that are enabled. An exhaustive search tries every
+ * enabled step in every state. With all operations, even a tiny model has too many states for that, so each preset
+ * picks a few.
  *
  * <p>Operations are enabled by kernel <em>path</em>, the part of an operation's name before the dot: the path
  * {@code reclaim} has {@code reclaim.unmap}, {@code reclaim.drop} and others. Single operations or argument values are
- * then disabled again, or <em>frozen</em>.
+ * then disabled again. These are called <em>frozen</em>.
  *
  * @param name such as {@code tiny-swap}; the part before the dash is the family
  * @param theme a one-line description
@@ -55,7 +56,7 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
             "swapoff",
             "unuse");
 
-    /** The path that is on wherever tag storage is managed. */
+    /** The path that reserves memory for tags on demand. It is enabled exactly if the bounds have regions for that. */
     public static final String STORAGE = "storage";
 
     /** The kernel paths that a preset must enable explicitly. */
@@ -74,24 +75,29 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return new Preset(name, theme, value, paths, frozen);
     }
 
-    /** This preset on another CPU, under the same name. */
+    /** This preset with another model of CPU, under the same name. */
     public Preset on(Cpu cpu) {
         return withBounds(bounds.withProfile(bounds.profile().withCpu(cpu)));
     }
 
-    /** This preset on the given CPU, with that CPU as a suffix of its name, as in {@code contpte+zap@bbml3}. */
+    /**
+     * This preset tied to one model of CPU, whose name is added after an {@code @}, as in {@code contpte+zap@bbml3}.
+     */
     public Preset onlyOn(Cpu cpu) {
         return new Preset(name + "@" + cpu.text(), theme, bounds, paths, frozen).on(cpu);
     }
 
-    /** This preset with the argument {@code race=} disabled, so that no other CPU races with its steps. */
+    /**
+     * This preset without <em>races</em>. In a race another CPU accesses memory in the middle of a step. Trace files
+     * write that as the step's argument {@code race=}.
+     */
     public Preset withoutRaces() {
         Set<String> disabled = new HashSet<>(frozen);
         disabled.add(Raced.ARGUMENT);
         return new Preset(name, theme, bounds, paths, disabled);
     }
 
-    /** Whether an exhaustive search lets another CPU race with the steps. */
+    /** Whether a search adds races to the steps. It does so only with contpte, which {@code cont() > 1} tests. */
     public boolean hasRaces() {
         return bounds.cont() > 1 && !frozen.contains(Raced.ARGUMENT);
     }
@@ -122,9 +128,9 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
     }
 
     /**
-     * Returns the member of an {@link #alphabet} that represents a step. The steps of an alphabet have no races, so any
-     * race is removed. The only failure of tag allocations in an alphabet is {@link Op.Alloc#FAILS}, where all of them
-     * fail. So any other injected failure is replaced by {@code FAILS}.
+     * Returns the <em>letter</em> for a step: the member of an {@link #alphabet} that stands for it. An alphabet has no
+     * races, so a race is removed. For a step that saves tags, an alphabet has only two variants: no allocation fails,
+     * or all do ({@link Op.Alloc#FAILS}). So a failure of just some allocations is replaced by {@code FAILS}.
      */
     public static Op letterOf(Op step) {
         Op alone = Raced.without(step);
@@ -161,7 +167,7 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return swapsAnonymousPages || (isOn("pageout") && !frozen.contains("pageout.writepage"));
     }
 
-    /** One argument of an operation, in the format of {@link #frozen}. */
+    /** Formats the value that {@code op} has for one argument as an entry of {@link #frozen}: {@code mmap len=2}. */
     public static String text(OpKind kind, OpKind.Arg arg, Op op) {
         return text(kind, arg, arg.of(op));
     }
@@ -186,17 +192,19 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return dash < 0 ? name : name.substring(0, dash);
     }
 
-    /** The features that the preset was generated from; empty for a hand-written one. */
+    /**
+     * The features of a generated preset, read from its name: {@code swap+fork} has two. Empty for any other preset.
+     */
     public List<String> features() {
         return Features.in(name);
     }
 
-    /** The rule by which this preset was derived from a smaller one, or null if it was not. */
+    /** The rule by which this preset was enlarged from a smaller one, read from its name. Null if there is none. */
     public @Nullable Widening widening() {
         return Widening.in(name);
     }
 
-    /** Whether the preset is sized for exhaustive search, and reaches every operation that it enables. */
+    /** Whether the preset is small enough for an exhaustive search: a {@code tiny} preset, or a generated one. */
     public boolean isTiny() {
         return family().equals("tiny") || !features().isEmpty();
     }

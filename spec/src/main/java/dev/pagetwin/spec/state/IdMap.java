@@ -98,8 +98,9 @@ public final class IdMap<K extends Id, V> {
         return values[id.index()] == null ? this : replaced(id.index(), null);
     }
 
+    /** A copy with another value at the index. A null value removes the key. */
     private IdMap<K, V> replaced(int index, @Nullable V value) {
-        // Short runs use only the C1 compiler, under which clone() is a slow call into the JVM.
+        // This avoids clone(), which is a slow call into the JVM until the optimising compiler has run.
         @Nullable V[] copy = array(values.length);
         System.arraycopy(values, 0, copy, 0, values.length);
         copy[index] = value;

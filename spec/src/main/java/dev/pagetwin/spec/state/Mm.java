@@ -6,13 +6,14 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One address space, as an immutable value.
+ * One address space, as an immutable value: each {@code with} method returns a changed copy. The maps are keyed by
+ * virtual page ({@link Va}), and {@code universe()} lists all virtual pages.
  *
  * @param vmas the VMA attributes of each mapped page
  * @param ptes the PTEs that are not empty
  * @param ghost the <em>expected content</em>: the data and tags that the process last stored, and so must read back. A
- *     kernel has no such state; the invariants compare memory with it. It covers each page in a private VMA, and each
- *     private page whose PTE a munmap in progress has yet to clear. For shmem see {@link SharedFile}
+ *     kernel has no such state; the invariants compare memory with it. Each page of a private VMA has an entry. During
+ *     a munmap, the entry stays until the page's PTE is cleared. For shmem see {@link SharedFile}
  * @param call the system call or fault in progress, or null
  * @param pins the pinned pages, by their address when they were pinned
  * @param leaves the PMD mappings, by first page. Each of their pages also has an entry in {@code ptes}
@@ -74,7 +75,7 @@ public record Mm(
         return new Mm(vmas, ptes, ghost, call, pins, leaves.with(first, leaf));
     }
 
-    /** Splits a PMD mapping into equivalent PTEs. */
+    /** Splits a PMD mapping. Its pages have their own entries in {@link #ptes} already, so only the mark is removed. */
     public Mm withoutLeaf(Va first) {
         return new Mm(vmas, ptes, ghost, call, pins, leaves.without(first));
     }
@@ -106,7 +107,7 @@ public record Mm(
                 .subList(first.index(), first.index() + leaves.at(first).pages());
     }
 
-    /** Records that the address was unmapped or moved, so a pin taken there no longer matches it. */
+    /** If a page was pinned through this address, records that the address no longer maps that page. */
     public Mm withPinDisplaced(Va va) {
         PinnedPage pin = pins.get(va);
         return pin == null ? this : withPins(pins.with(va, pin.displaced()));
@@ -154,7 +155,7 @@ public record Mm(
         return count;
     }
 
-    /** The first populated PTE from first to last, or null. */
+    /** The address of the first non-empty PTE from {@code first} to {@code last}, or null. */
     public @Nullable Va firstPopulated(Va first, Va last) {
         for (int i = first.index(); i <= last.index(); i++) {
             if (ptes.has(Va.of(i))) {
@@ -164,7 +165,7 @@ public record Mm(
         return null;
     }
 
-    /** The PTE if it is present, else null. */
+    /** The PTE if it maps an ordinary page, else null. A PTE for the zero page does not count as present. */
     public Pte.@Nullable Present present(Va va) {
         return ptes.get(va) instanceof Pte.Present p ? p : null;
     }

@@ -58,7 +58,8 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         if (m.mm(mm).pmdMapped(va)) {
             return PMD_MAPPED;
         }
-        // With dynamic tag storage, the model does not collapse tagged VMAs.
+        // If memory for tags is reserved on demand (managed), the new folio would need such a reservation first. The
+        // model leaves that out, and does not collapse a tagged VMA then.
         if (m.managed() && m.mm(mm).vmas().at(va).mte()) {
             return NOT_TAGGABLE;
         }
@@ -82,12 +83,13 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         if (busy || sources.stream().anyMatch(source -> hasExtraReference(m, source))) {
             return Outcome.failed(Errno.EBUSY, m);
         }
+        // Allocate the new folio, lock the sources, and record the collapse for the later steps.
         Machine out = m.withFolio(page, Folio.of(order));
         return Outcome.ok(setLocks(out, sources, FolioLock.COLLAPSE)
                 .withCall(mm, new Collapsing(va, order, page, /* copied= */ false)));
     }
 
-    /** The pages to be copied: those that present PTEs of the range map. */
+    /** The <em>sources</em>: the pages that the present PTEs of the range map, and that are to be copied. */
     private static List<Pfn> sources(Machine m, MmId mm, Va va, int order) {
         List<Pfn> sources = new ArrayList<>();
         for (int i = 0; i < 1 << order; i++) {
@@ -101,7 +103,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
 
     /** Whether the page has references besides mappings and the swap cache ({@code is_refcount_suitable}). */
     private static boolean hasExtraReference(Machine m, Pfn page) {
-        int cacheReferences = m.folio(page).cached() ? m.folio(page).pages() : 0;
+        int cacheReferences = m.folio(page).cached() ? m.folio(page).pages() : 0; // the swap cache has one per page
         return m.references(page) > Folios.mappings(m, page) + cacheReferences;
     }
 
@@ -138,7 +140,8 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         @Override
         public Outcome step(Machine m) {
             Collapsing call = m.call(mm, Collapsing.class);
-            // With the option scrub, as on SPARC, every zeroed page gets zero tags.
+            // The page for an address without a source normally has no tags (blank). The option scrub models SPARC,
+            // where a zeroed page gets zero tags.
             Page zeroed = m.bounds().profile().scrub()
                     ? m.blank().withTags(m.zeroContent().tags())
                     : m.blank();
@@ -146,7 +149,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
             for (int i = 0; i < 1 << call.order(); i++) {
                 Pte.Present entry = m.mm(mm).present(call.va().plus(i));
                 Page copy = entry == null ? zeroed : Folios.copy(m.page(entry.page()));
-                out = out.withPage(call.to().plus(i), copy);
+                out = out.withPage(call.to().plus(i), copy); // call.to() is the new folio's first page
             }
             return Outcome.ok(out);
         }
@@ -178,7 +181,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
             for (Pfn source : sources) {
                 // Several source pages may belong to one folio, which an earlier iteration may have freed.
                 if (!out.free(source)) {
-                    out = Release.putAfterUnmap(out, source);
+                    out = Release.putAfterUnmap(out, source); // frees the folio if nothing else needs it
                 }
             }
             return Outcome.ok(out);

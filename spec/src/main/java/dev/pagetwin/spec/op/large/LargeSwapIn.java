@@ -33,6 +33,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
  * reject it. {@code step} returns the result and the next state.
+ *
+ * <p>A read may <em>bypass</em> the swap cache. The fault then <em>claims</em> the slots, so that no other task reads
+ * or frees them. The claim ends with the fault, which {@code m.withCall(mm, null)} ends.
  */
 public final class LargeSwapIn {
     private LargeSwapIn() {}
@@ -50,7 +53,7 @@ public final class LargeSwapIn {
     public record Read(MmId mm, Pfn page, int order, boolean bypass) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = SwapIn.needsPage(m, mm);
+            Rejection rejection = SwapIn.needsPage(m, mm); // a swap fault that has no page yet
             if (rejection != null) {
                 return rejection;
             }
@@ -69,10 +72,12 @@ public final class LargeSwapIn {
             return Folios.canAllocate(m, page, order, tagged);
         }
 
+        /** Requires that each slot of the folio is in use, is not in the swap cache, and is not being read. */
         private @Nullable Rejection canReadSlots(Machine m, SwappingIn call) {
             SlotId first = call.slot().plus(-indexInFolio(call));
             for (int i = 0; i < 1 << order; i++) {
-                // The model has no large shmem folios, so a shmem slot must not become part of a large folio.
+                // The slot belongs to the shmem file. The model has no large shmem folios, so the slot must not get a
+                // large folio in the swap cache, where the file would find it. A bypass hides the folio from the file.
                 if (!bypass && m.file().users(first.plus(i)) > 0) {
                     return FILE_BACKED;
                 }
@@ -84,7 +89,7 @@ public final class LargeSwapIn {
             return null;
         }
 
-        /** How many slots of the range come before the fault's. */
+        /** The position of the faulting page in the folio. The folio's slots are aligned to its size. */
         private int indexInFolio(SwappingIn call) {
             return call.slot().index() % (1 << order);
         }
@@ -95,7 +100,7 @@ public final class LargeSwapIn {
             if (vma.shared()) {
                 return FILE_BACKED;
             }
-            int first = call.va().index() - indexInFolio(call);
+            int first = call.va().index() - indexInFolio(call); // the address for the folio's first page
             if (first < 0 || !Bounds.aligned(first, order, m.bounds().vas())) {
                 return NOT_ALIGNED;
             }
@@ -136,6 +141,7 @@ public final class LargeSwapIn {
                 return NOT_LARGE;
             }
             Vma vma = m.mm(mm).vmas().at(call.va());
+            // The fault must wait while another task initialises the tags of any page. waitsForTags is then not null.
             boolean waits = m.pagesOf(call.held()).stream()
                     .anyMatch(subpage -> Mapping.waitsForTags(m, Mapping.swapInPte(vma, subpage)) != null);
             return waits ? TAGS_LOCKED : null;
@@ -150,7 +156,8 @@ public final class LargeSwapIn {
             }
             Folio folio = m.folio(page);
             if (call.bypass()) {
-                // A folio that bypassed the swap cache is private to this fault. Free it, and release its slots.
+                // The folio is not in the swap cache, so no later fault could find it. Free it. With the claim gone,
+                // swapFree frees each slot that has no swap entry left.
                 Machine out = Release.put(m.withCall(mm, null), page);
                 for (Pfn subpage : m.pagesOf(page)) {
                     out = Release.swapFree(out, call.slot().plus(subpage.index() - page.index()));
@@ -176,6 +183,7 @@ public final class LargeSwapIn {
             boolean pageStillHasSlot = call.bypass() || Objects.equals(call.slot(), m.slotOf(call.held()));
             return pageStillHasSlot
                     && entry != null
+                    // Each page needs the swap entry for its own slot, at its own address, in the faulting VMA.
                     && m.pagesOf(call.held()).stream().allMatch(subpage -> {
                         int distance = subpage.index() - call.held().index();
                         int va = call.va().index() + distance;

@@ -26,9 +26,11 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps for PMD-mapped THPs, which have the largest order in the bounds. zap, fork, mprotect and mremap handle such
- * a mapping in one step; per-page operations split it first. All its pages are exclusive or none is, since the kernel
- * marks only the head. The state stores the mapping as one PTE for each page, plus a {@link Leaf} at its first address.
+ * The steps for a transparent huge page (THP) that one PMD maps. A THP has the largest folio order of the model.
+ * Unmapping, fork, mprotect and mremap handle the whole mapping in one step. An operation on a single page must split
+ * the mapping first. Either all pages of the THP are exclusive or none is, because Linux keeps
+ * {@code PageAnonExclusive} only in the head page. The state stores the mapping as one PTE for each page, plus a
+ * {@link Leaf} at its first address.
  *
  * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
  * reject it. {@code step} returns the result and the next state.
@@ -56,7 +58,8 @@ public final class Pmd {
         public Outcome step(Machine m) {
             int order = m.bounds().order();
             Outcome out = new Large.Fault(mm, va, order, page).step(m);
-            // A null page is a failed allocation, and out is then ENOMEM.
+            // Large.Fault has mapped the folio with PTEs, so mark them as one PMD. With a null page the allocation has
+            // failed instead, and out is ENOMEM.
             return page == null ? out : Outcome.ok(withPmdMapping(out.machine(), new Leaf(order)));
         }
 
@@ -80,13 +83,14 @@ public final class Pmd {
             if (rejection != null || !freeze) {
                 return rejection;
             }
+            // Migration entries need a present mapping, of a folio that migration has locked.
             Pte.Present entry = m.mm(mm).present(va);
             return entry == null ? NOT_PRESENT : Guards.isolated(m, entry.page(), FolioLock.MIGRATION);
         }
 
         @Override
         public Outcome step(Machine m) {
-            // A pinned page must stay exclusive, so it cannot get migration entries.
+            // staysExclusive means that the page is exclusive and pinned. It must stay mapped, so it gets present PTEs.
             boolean frozen =
                     freeze && !Mapping.staysExclusive(m, m.mm(mm).presentAt(va).page());
             return Outcome.ok(PmdMappings.split(frozen ? PmdMappings.toMigrationEntries(m, mm, va) : m, mm, va));
@@ -103,12 +107,13 @@ public final class Pmd {
     public record Unmap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
+            // The preconditions are those of a split into migration entries.
             return new Split(mm, va, /* freeze= */ true).guard(m);
         }
 
         @Override
         public Outcome step(Machine m) {
-            if (Mapping.staysExclusive(m, m.mm(mm).presentAt(va).page())) {
+            if (Mapping.staysExclusive(m, m.mm(mm).presentAt(va).page())) { // the folio is pinned
                 return Outcome.failed(Errno.EBUSY, m);
             }
             return Outcome.ok(PmdMappings.toMigrationEntries(m, mm, va));
@@ -142,6 +147,7 @@ public final class Pmd {
         public Outcome step(Machine m) {
             Machine out = m;
             for (Va address : m.mm(mm).pagesAt(va)) {
+                // Remap each page's entry. The range keeps its Leaf, so the result is a PMD mapping again.
                 out = new Migrate.Remap(mm, address).step(out).machine();
             }
             return Outcome.ok(out);
@@ -174,7 +180,7 @@ public final class Pmd {
             if (entry == null) {
                 return NOT_PRESENT;
             }
-            if (entry.prot() != Prot.RO) {
+            if (entry.prot() != Prot.RO) { // only a read-only PMD takes this fault
                 return NOT_ACCESSIBLE;
             }
             return m.page(entry.page()).exclusive() || hasSingleOwner(m, entry.page()) ? null : SHARED;
@@ -189,6 +195,7 @@ public final class Pmd {
         @Override
         public Outcome step(Machine m) {
             Pfn page = m.mm(mm).presentAt(va).page();
+            // A folio that is not exclusive yet becomes so only if the swap cache gives up its references.
             Machine out = m.page(page).exclusive() ? m : Release.deleteFromSwapCache(m, page);
             for (Va address : m.mm(mm).pagesAt(va)) {
                 Pte.Present entry = m.mm(mm).presentAt(address);

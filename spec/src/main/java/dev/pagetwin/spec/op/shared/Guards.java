@@ -16,7 +16,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Preconditions that several operations share. Each method returns null if its precondition holds in the state
- * {@code m}, and otherwise the reason for rejecting the step. The comment of each method says what must be true.
+ * {@code m}, and otherwise the reason for rejecting the step. That is so even where the name sounds like a boolean. The
+ * comment of each method says what must be true. The last three methods are plain helpers instead.
+ *
+ * <p>The caller of a step chooses the frame or slot that an allocation returns, so the guards check that the choice is
+ * possible. Addresses and lengths are in pages, and a folio of order {@code n} has {@code 1 << n} pages.
  */
 public final class Guards {
     private Guards() {}
@@ -26,7 +30,7 @@ public final class Guards {
         if (!m.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
-        return m.mmapLocked(mm) ? Rejection.MMAP_LOCKED : null;
+        return m.mmapLocked(mm) ? Rejection.MMAP_LOCKED : null; // a call in progress holds mmap_lock
     }
 
     /** A system call on a range begins, and every page of the range has a VMA. */
@@ -78,7 +82,11 @@ public final class Guards {
         return m.mm(mm).vmas().at(va).shared() ? Rejection.FILE_BACKED : null;
     }
 
-    /** The frame chosen for an allocation is free; a null page stands for a failed allocation, and is accepted. */
+    /**
+     * The frame chosen for an allocation is free. A null page stands for a failed allocation, and is accepted.
+     *
+     * @param tagged whether the frame must be able to have memory tags
+     */
     public static @Nullable Rejection canAllocate(Machine m, @Nullable Pfn page, boolean tagged) {
         return Folios.canAllocate(m, page, /* order= */ 0, tagged);
     }
@@ -90,7 +98,7 @@ public final class Guards {
 
     /** The slots for a folio of this order are free, on the enabled device of highest priority that has room. */
     public static @Nullable Rejection canAllocSlots(Machine m, @Nullable SlotId slot, int order) {
-        // Even a search that fails (a null slot) needs some enabled device.
+        // A null slot stands for an allocation that fails. Even that is tried only if some device is on.
         boolean isSwapOn = slot == null
                 ? m.devices().any(state -> state == SwapDeviceState.ON)
                 : m.deviceStateOf(slot) == SwapDeviceState.ON;
@@ -140,18 +148,18 @@ public final class Guards {
         if (!m.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
-        var entry = m.mm(mm).mapped(va);
+        var entry = m.mm(mm).mapped(va); // a PTE for an ordinary page or for the zero page
         if (entry == null) {
             return Rejection.NOT_PRESENT;
         }
-        if (m.pteLocked(mm, va)) {
+        if (m.pteLocked(mm, va)) { // a call in progress holds the PTE's page table lock
             return Rejection.PTE_LOCKED;
         }
         boolean isPermitted = write ? entry.prot().writable() : entry.prot().readable();
         return isPermitted ? null : Rejection.NOT_ACCESSIBLE;
     }
 
-    /** A present PTE, not a PMD mapping, can be unmapped; the caller holds the folio lock. */
+    /** The address has a present PTE, not a PMD mapping, and its page table lock is free. */
     public static @Nullable Rejection canUnmapPte(Machine m, MmId mm, Va va) {
         Rejection rejection = canUnmapPteOrPmd(m, mm, va);
         return rejection == null && m.mm(mm).pmdMapped(va) ? Rejection.PMD_MAPPED : rejection;
@@ -168,7 +176,7 @@ public final class Guards {
         return m.pteLocked(mm, va) ? Rejection.PTE_LOCKED : null;
     }
 
-    /** The slot's swap cache page exists, is unlocked and is not under writeback. */
+    /** The swap cache has a page, which is unlocked and not under writeback. A null page means that it has none. */
     public static @Nullable Rejection canLockCachedPage(Machine m, @Nullable Pfn page) {
         if (page == null) {
             return Rejection.NOT_CACHED;

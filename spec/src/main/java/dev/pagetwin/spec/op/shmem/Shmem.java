@@ -31,11 +31,13 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps of shared memory ({@code mm/shmem.c}). The model has one file, {@code m.file()}, whose pages are in the
- * page cache, in swap, or holes. Clearing a PTE loses no content. See {@link Pageout} for swap-out.
+ * The steps of shared memory ({@code mm/shmem.c}). The model has one file, {@code m.file()}, in which each offset is
+ * <em>resident</em> (in the page cache), swapped out, or a hole. The file owns the content, so clearing a PTE loses
+ * nothing. See {@link Pageout} for swap-out.
  *
- * <p>In each step, {@code guard} returns null if it can be taken in state {@code m}, and {@code step} returns the
- * result and the next state. {@code Guards.guaranteed} marks a value that the guard has shown to exist.
+ * <p>In each step, {@code guard} returns null if the step can be taken in the immutable state {@code m}, and otherwise
+ * the reason to reject it. {@code step} returns the result and the next state. {@code ShmemFaults.offset} is the file
+ * offset that an address maps. {@code Guards.guaranteed} marks a value that the guard has shown to exist.
  */
 public final class Shmem {
     private Shmem() {}
@@ -84,7 +86,8 @@ public final class Shmem {
             if (page == null) {
                 return Outcome.failed(Errno.ENOMEM, m);
             }
-            // With the option scrub, as on SPARC, every zeroed page gets zero tags.
+            // A new page normally has no tags (blank). The option scrub models SPARC, where a zeroed page gets zero
+            // tags.
             boolean scrub = m.bounds().profile().scrub();
             Page zeroed = scrub ? m.blank().withTags(m.zeroContent().tags()) : m.blank();
             return Outcome.ok(m.withFolio(page, Folio.NEW)
@@ -118,7 +121,7 @@ public final class Shmem {
             if (page == null) {
                 return NOT_RESIDENT;
             }
-            // The fault also has to wait while another task initialises the tags of the page.
+            // waitsForTags rejects the fault while another task is initialising the tags of the page.
             return m.folio(page).locked() ? FOLIO_LOCKED : Mapping.waitsForTags(m, newPte(m, page));
         }
 
@@ -154,6 +157,7 @@ public final class Shmem {
         @Override
         public Outcome step(Machine m) {
             SlotId slot = Guards.guaranteed(m.file().swapped(ShmemFaults.offset(m, mm, va)));
+            // Record the fault in progress. Its page is null if the swap cache has none for the slot.
             return Outcome.ok(m.withCall(mm, new SwappingIn(va, slot, m.cachedAt(slot), /* bypass= */ false)));
         }
     }
@@ -180,9 +184,10 @@ public final class Shmem {
         @Override
         public Outcome step(Machine m) {
             SwappingIn call = m.call(mm, SwappingIn.class);
-            Pfn page = call.held();
+            Pfn page = call.held(); // the page that the fault has found or read
             Offset off = ShmemFaults.offset(m, mm, call.va());
             boolean pageStillHasSlot = Objects.equals(call.slot(), m.folio(page).slot());
+            // The fault ends either way. If the page or the file no longer has the slot, another task was faster.
             Machine out = m.withCall(mm, null);
             return pageStillHasSlot && Objects.equals(call.slot(), m.file().swapped(off))
                     ? Outcome.ok(ShmemFaults.moveToPageCache(out, off, page, call.slot()))
