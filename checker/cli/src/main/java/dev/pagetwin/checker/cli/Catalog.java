@@ -30,8 +30,10 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * One of the lists that {@code pagetwin list} prints: designs, presets, seeded bugs, invariants or operations. Each
- * factory method builds both forms of its list, and {@link #print} chooses between them.
+ * One of the lists that {@code pagetwin list} prints: designs, presets, seeded bugs, invariants or operations. A design
+ * is an implementation that can be tested, a preset is a named size of the model, and a seeded bug is a deliberate
+ * mistake that the checker must catch. Each factory method builds both forms of its list, and {@link #print} chooses
+ * between them.
  *
  * @param lines the text form: for each item, a heading and indented paragraphs
  * @param json the form for {@code --json}: for each item, a record whose components become the keys
@@ -59,12 +61,16 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
             return properties;
         }
 
-        /** A heading, and a paragraph for the property and each part of its rationale. */
+        /**
+         * The property as a heading and paragraphs. A property that stands for a hardware rule has a rationale, which
+         * says what harm a violation does and where the rule comes from. Other properties have none.
+         */
         public List<String> lines() {
             List<String> lines = new ArrayList<>(List.of(name + " (" + kind + ")", sentence));
             Rationale rationale = HardwareRules.rationale(name);
             if (rationale != null) {
                 lines.addAll(rationale.lines());
+                // A violation of such a rule is only reported for a human to review. It does not fail the run.
                 if (!rationale.justifiesFailure()) {
                     lines.add("asks for review, and fails nothing");
                 }
@@ -101,7 +107,10 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         return of(presets, Catalog::describePreset, PresetJson::of);
     }
 
-    /** A preset, which is a named size of the model with a set of enabled operations, as a heading and paragraphs. */
+    /**
+     * Describes a preset: its name as the heading, then its purpose, its sizes and kernel settings, and its enabled and
+     * disabled operations.
+     */
     private static List<String> describePreset(Preset preset) {
         List<String> disabled = disabledOperations(preset);
         return List.of(
@@ -117,7 +126,10 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         return of(SeededBugs.ALL, Catalog::describeBug, BugJson::of);
     }
 
-    /** A seeded bug, which is a deliberate mistake that the checker must catch, as a heading and paragraphs. */
+    /**
+     * Describes a seeded bug: its id as the heading, then the mistake, its impact, the property that it breaks, the
+     * preset in which it shows, and its origin.
+     */
     private static List<String> describeBug(SeededBug bug) {
         // shortest() is the length of the shortest counterexample, or 0 if the bug has none.
         String counterexample = bug.shortest() == 0 ? "no counterexample" : bug.shortest() + " steps";
@@ -133,7 +145,8 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
     }
 
     /**
-     * The operations that have {@code word} in their name, with the values of each argument within the bounds.
+     * Lists the operations that have {@code word} in their name. The bounds are the sizes of the model, and determine
+     * which values are shown for each argument.
      *
      * @throws BadInput if no operation has the word in its name
      */
@@ -163,7 +176,10 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
     }
 
     /**
-     * The sizes of the model, by their JSON keys. The bounds of optional features are left out where they are unused.
+     * The sizes of the model, by their JSON keys. {@code mms} counts processes, {@code vas} the virtual pages of a
+     * process, {@code pages} page frames, {@code slots} swap slots, and {@code granules} the tagged units of a page.
+     * {@code tags} and {@code data} count the different values of a memory tag and of a page's contents. The size of an
+     * optional feature is left out if the feature is unused.
      */
     private static Map<String, Integer> boundsByName(Bounds bounds) {
         Map<String, Integer> numbers = new LinkedHashMap<>();
@@ -174,9 +190,11 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         numbers.put("granules", bounds.granules());
         numbers.put("tags", bounds.tags());
         numbers.put("data", bounds.data());
+        // The number of swap devices.
         if (bounds.devices() > 1) {
             numbers.put("devices", bounds.devices());
         }
+        // The number of pages in the shmem file.
         if (bounds.offsets() > 0) {
             numbers.put("offsets", bounds.offsets());
         }
@@ -187,8 +205,11 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         return numbers;
     }
 
-    /** The kernel settings of a preset, by their JSON keys. */
-    private static Map<String, String> profile(Profile profile) {
+    /**
+     * The kernel settings of a preset, by their JSON keys: when tags are saved, whether freed swap slots pass through a
+     * cache, the kind of swap device, and whether every zeroed page also gets zero tags (scrubbing).
+     */
+    private static Map<String, String> settingsByName(Profile profile) {
         Map<String, String> settings = new TreeMap<>();
         settings.put("save", ValueText.text(profile.save()));
         settings.put("slotcache", profile.slotCache() ? "on" : "off");
@@ -197,7 +218,7 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         return settings;
     }
 
-    /** The disabled operations, sorted. */
+    /** The operations that the preset disables, sorted. {@code Preset} and the JSON output call them frozen. */
     private static List<String> disabledOperations(Preset preset) {
         return preset.frozen().stream().sorted().toList();
     }
@@ -242,7 +263,7 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
      * An operation in JSON.
      *
      * @param by who performs the operation
-     * @param inAll the number of its different steps within the bounds
+     * @param inAll the number of different combinations of its arguments, within the sizes of the model
      * @param arguments the number of values that each argument can have
      */
     private record OperationJson(String name, String meaning, String by, long inAll, Map<String, Integer> arguments) {
@@ -267,7 +288,7 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
                     preset.name(),
                     preset.theme(),
                     boundsByName(preset.bounds()),
-                    Catalog.profile(preset.bounds().profile()),
+                    settingsByName(preset.bounds().profile()),
                     disabledOperations(preset));
         }
     }

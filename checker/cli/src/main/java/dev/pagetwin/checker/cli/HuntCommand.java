@@ -43,8 +43,9 @@ import picocli.CommandLine.Parameters;
 
 /**
  * {@code pagetwin hunt}: a command for maintainers, which tests the checker itself. A seeded bug is a deliberately
- * faulty variant of the implementation. For each bug, the command runs a random search and shrinks the counterexample.
- * A bug that is found counts as a passed test.
+ * faulty variant of the implementation. For each bug, the command runs a random search for a counterexample, which is a
+ * sequence of steps that exposes the bug. It then shrinks the counterexample to as few steps as it can. A bug that is
+ * found counts as a passed test.
  *
  * <p>With {@code --bless}, the results also replace (<em>bless</em>) the counterexamples in the repository; see
  * {@link Bless}.
@@ -100,6 +101,7 @@ final class HuntCommand extends Command {
     /** One result for each bug that has been searched for so far. */
     private final List<TestResult> tests = new ArrayList<>();
 
+    /** The random steps taken for all bugs so far. */
     private long totalSteps;
 
     /**
@@ -110,8 +112,10 @@ final class HuntCommand extends Command {
     public Integer call() {
         // Let Ctrl-C set the stop flag instead of ending the JVM, so that the results so far are reported.
         pollsStop();
+        // These two options come with the Reports mixin, but make no sense for this command, so refuse them.
         reject("with hunt", "--baseline", "--bisect");
         List<SeededBug> bugs = bugs();
+        // reports.run calls the lambda with a progress display, writes the reports, and returns the exit code.
         return reports.run(
                 this,
                 budgetOptions.budget(),
@@ -125,12 +129,15 @@ final class HuntCommand extends Command {
     private RunResult hunt(List<SeededBug> bugs, Progress reporter) {
         Bless blesser = bless ? new Bless(Counterexamples.directory(), bugs) : null;
         List<HuntReport.Row> rows = new ArrayList<>();
+        // Take the first sample, at zero steps.
         throughput.at("all bugs", /* total= */ 0);
         for (SeededBug bug : bugs) {
             String label = (rows.size() + 1) + " of " + bugs.size() + ", " + bug.id();
             HuntReport.Row row = huntBug(bug, label, blesser, reporter);
+            // caught() is the result of the search, whether or not it has found the bug.
             boolean wasFound = row.caught().counterexample() != null;
             if (!wasFound && stop().requested()) {
+                // This search was cut short, so the bug gets no row and counts as unsearched.
                 break;
             }
             rows.add(row);
@@ -139,10 +146,12 @@ final class HuntCommand extends Command {
                 .map(SeededBug::id)
                 .toList();
         HuntReport report = new HuntReport(seedOptions.seed(), rows, unsearched);
-        unsearched.forEach(id -> tests.add(ModelVerdicts.judge(new Hunted(id, /* found= */ false, "interrupted"))));
+        unsearched.forEach(id -> tests.add(resultOfMissedBug(id, "interrupted")));
+        // The HTML report links to the counterexample of each bug that was found.
         List<RunPage.Found> links = rows.stream()
                 .flatMap(row -> Failures.link(row.caught().counterexample()).stream())
                 .toList();
+        // The last argument builds the HTML report on demand, from the final line of the command's output.
         return new RunResult(
                 tests,
                 report.lines(),
@@ -177,13 +186,15 @@ final class HuntCommand extends Command {
     private HuntReport.Row huntBug(SeededBug bug, String label, @Nullable Bless blesser, Progress reporter) {
         long startNanos = System.nanoTime();
         Compare comparison = compare == null ? bug.compare() : compare;
-        Hunt.Detected detection = new Hunt(seedOptions.seed(), stop())
-                .bug(bug, comparison, budgetOptions.limit(DEFAULT_TIME_PER_BUG), progress(label, startNanos, reporter));
+        Hunt search = new Hunt(seedOptions.seed(), stop());
+        // Run random steps until the bug shows or the budget is used up, and shrink the failing run.
+        Hunt.Detected detection = search.bug(
+                bug, comparison, budgetOptions.limit(DEFAULT_TIME_PER_BUG), progress(label, startNanos, reporter));
         long nanos = System.nanoTime() - startNanos;
         totalSteps += detection.steps();
         throughput.at("all bugs", totalSteps);
         Counterexample cex = detection.counterexample();
-        // What happened to the bug's files, for the report.
+        // Notes for the report, which say whether the counterexample was written and whether it was blessed.
         List<String> fileNotes = new ArrayList<>();
         if (cex != null) {
             Path file = writeCounterexample(bug, cex);
@@ -196,7 +207,7 @@ final class HuntCommand extends Command {
             }
         } else if (!stop().requested()) {
             String reason = "not found in " + detection.steps() + " random steps in " + bug.preset();
-            tests.add(ModelVerdicts.judge(new Hunted(bug.id(), /* found= */ false, reason)));
+            tests.add(resultOfMissedBug(bug.id(), reason));
         }
         return new HuntReport.Row(detection, String.join("; ", fileNotes), nanos);
     }
@@ -208,11 +219,18 @@ final class HuntCommand extends Command {
             return null;
         }
         Path file = directory.resolve(bug.id() + Counterexamples.EXTENSION);
-        return tryWrite(file, cex, reports.json()) ? file : null;
+        boolean wasWritten = tryWrite(file, cex, reports.json());
+        return wasWritten ? file : null;
+    }
+
+    /** The test result for a bug that was not found. */
+    private static TestResult resultOfMissedBug(String bugId, String reason) {
+        return ModelVerdicts.judge(new Hunted(bugId, /* found= */ false, reason));
     }
 
     /** The test result for a bug that was found, with links to its counterexample if that is in a file. */
     private static TestResult resultOfFoundBug(SeededBug bug, Counterexample cex, @Nullable Path file) {
+        // The divergence is the first difference between the faulty implementation and the specification.
         TestResult test = ModelVerdicts.judge(
                 new Hunted(bug.id(), /* found= */ true, cex.divergence().summary()));
         if (file == null) {
@@ -220,6 +238,7 @@ final class HuntCommand extends Command {
         }
         String replay = FailureAdvice.replayCommand(
                 cex, bug.design(), file.toAbsolutePath().normalize().toString());
+        // The HTML page needs a replay that records every state, so it is built only on demand.
         return test.withCounterexample(file)
                 .withLocation(Locations.of(cex, file.toString()))
                 .withHtml(() -> CexPage.ofFailure(cex, RecordedRun.of(cex, bug.design()), bug.design(), replay)
@@ -228,18 +247,23 @@ final class HuntCommand extends Command {
 
     /** Updates the bug's committed counterexample, and returns a status for the report. */
     private String tryBless(Bless blesser, SeededBug bug, Counterexample cex) {
-        // The claim says how far the counterexample is known to be minimal.
+        // UNFINISHED means that shrinking has stopped early. After Ctrl-C, such a counterexample may be far longer than
+        // necessary, and must not be committed.
         boolean shrinkingWasInterrupted = cex.minimal().claim() == Minimal.Claim.UNFINISHED && stop().requested();
         if (shrinkingWasInterrupted) {
             return "not blessed: interrupted";
         }
-        // If the write fails, tryWrite reports the error and the status keeps its first value.
+        // root() is the top-level command. Its tryWrite runs the lambda, and reports the error if writing fails. The
+        // status then stays "not written".
         AtomicReference<String> status = new AtomicReference<>("not written");
         root().tryWrite(() -> status.set(blesser.bless(bug, cex)));
         return status.get();
     }
 
-    /** Shows one bug's search as a share of the step budget, or of the time budget if the steps are unlimited. */
+    /**
+     * Returns the progress listener for one bug's search. It shows the used share of the step budget, or the used share
+     * of the time budget if the steps are unlimited.
+     */
     private Progress progress(String label, long startNanos, Progress reporter) {
         long budgetNanos = budgetOptions.time(DEFAULT_TIME_PER_BUG).toNanos();
         return (activity, steps, maxSteps) -> {

@@ -27,16 +27,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Tools, which are logging frameworks and test libraries, are loaded unchanged.
  *   <li>The design's {@linkplain #isOwn own} classes are defined anew by this loader, with assertions on. Two kinds of
  *       code are inserted into them. Probes record line coverage. Guards ({@link GuardWriter}) stop endless loops and
- *       calls such as {@code System.exit}. Reports name source lines only of these classes.
+ *       calls such as {@code System.exit}. A failure report points only to source lines of these classes.
  *   <li>All other classes are libraries. A second loader defines them anew, with assertions and guards but without
  *       probes.
  * </ul>
  *
- * <p>The group does not depend on whether a class is on the design's class path or on the parent's. So a JUnit test and
- * the command line treat a design alike.
+ * <p>On the command line, the design is on this loader's class path. In a JUnit test, it is on the parent loader's
+ * class path. A class falls into the same group in both cases, so the design is treated alike.
  */
 final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
-    /** The packages whose objects pagetwin must recognise, even if the design's class path has them too. */
+    /**
+     * The shared packages outside the JDK. pagetwin works with objects of these classes, so the design must use
+     * pagetwin's copies of them, even if its own class path has them too.
+     */
     private static final List<String> SHARED = List.of("dev.pagetwin.", "org.eclipse.collections.");
 
     /** Assertion libraries, and the runtimes of coverage agents. */
@@ -58,39 +61,45 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     /** The classes defined so far, including the classes of libraries. */
     final Set<Class<?>> loaded = ConcurrentHashMap.newKeySet();
 
-    /** The lines of the design's own classes that may use an identity hash code, which differs from run to run. */
+    /**
+     * The source locations in the design's own classes that may use an identity hash code. Such a code differs from run
+     * to run, so these locations are reported if a failure does not repeat.
+     */
     final Set<String> identityHashes = new ConcurrentSkipListSet<>();
 
     /** Captures up to two leading parts of a class's package, such as {@code com.arm.} of {@code com.arm.mte.Pool}. */
     private static final String ORGANISATION = "^((?:[^.]+\\.){0,2}).*";
 
     /** The full name of the design's class. */
-    private final String design;
+    private final String designName;
 
     private final ClassLoader parent;
-    private final URLClassLoader tools;
+    /** An ordinary loader with the same class path, which loads the tools unchanged. */
+    private final URLClassLoader toolLoader;
     private final LibraryLoader libraries;
+    /** Remembers for each package whether its classes are the user's own. See {@link #isOwn}. */
     private final Map<String, Boolean> ownByPackage = new ConcurrentHashMap<>();
     private final LineCoverage lineCoverage = new LineCoverage();
     private volatile boolean usesJars;
 
     @SuppressWarnings({"nullness:method.invocation", "nullness:argument", "nullness:assignment"
-    }) // the superclass is ready
-    DesignLoader(String design, URL[] classpath, ClassLoader parent) {
+    }) // "this" is used only as a ClassLoader, and that part is initialised
+    DesignLoader(String designName, URL[] classpath, ClassLoader parent) {
         super(Thrown.DESIGN_LOADER, classpath, parent);
-        this.design = design;
+        this.designName = designName;
         this.parent = parent;
-        this.tools = new URLClassLoader(classpath, parent);
+        this.toolLoader = new URLClassLoader(classpath, parent);
         this.libraries = new LibraryLoader(this);
+        // Turn assertions on, whatever the JVM's -ea and -da options say.
         for (ClassLoader loader : List.<ClassLoader>of(this, libraries)) {
             loader.clearAssertionStatus();
             loader.setDefaultAssertionStatus(true);
         }
     }
 
-    /** A loader of the same classes, in which none has run yet. */
+    /** Returns a new loader for the same design, in which no class has been initialised yet. */
     DesignLoader fresh() {
-        return new DesignLoader(design, getURLs(), parent);
+        return new DesignLoader(designName, getURLs(), parent);
     }
 
     @Override
@@ -98,8 +107,9 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
         return lineCoverage;
     }
 
+    /** Closes the jar files that this loader and the loader of the tools have opened. */
     void closeJars() {
-        try (tools) {
+        try (toolLoader) {
             close();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -139,14 +149,20 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
                 packageName -> isInDirectory(file) || beginsLikeDesign(packageName) || refersToPagetwin(file));
     }
 
-    /** A class file has the names of all classes that it uses as plain text. */
+    /**
+     * Whether a class uses a class of pagetwin. A class file holds the names of the classes that it uses as plain text,
+     * so a search of its bytes is enough.
+     */
     private static boolean refersToPagetwin(URL classFile) {
         return new String(read(classFile), StandardCharsets.ISO_8859_1).contains("dev/pagetwin/");
     }
 
-    /** Compares the first two parts of the design's package, such as {@code com.arm.}. */
+    /**
+     * Whether a package starts with the first two parts of the design's package, such as {@code com.arm.}. If the
+     * design is in the unnamed package, only that package matches.
+     */
     private boolean beginsLikeDesign(String packageName) {
-        String organisation = design.replaceFirst(ORGANISATION, "$1");
+        String organisation = designName.replaceFirst(ORGANISATION, "$1");
         return organisation.isEmpty() ? packageName.isEmpty() : packageName.startsWith(organisation);
     }
 
@@ -154,20 +170,27 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
         return file.getProtocol().equals("file");
     }
 
-    /** The file of a class; null if the class is missing or the JDK's. */
+    /**
+     * Finds the file of a class, preferring the design's class path to the parent's. Returns null if the class is
+     * missing or belongs to the JDK.
+     */
     @Nullable
     URL classFile(String name) {
         String path = name.replace('.', '/') + ".class";
-        URL inherited = parent.getResource(path);
-        boolean isInJdk = inherited != null && inherited.getProtocol().equals("jrt");
+        URL onParentPath = parent.getResource(path);
+        // The URLs of the JDK's classes begin with "jrt:".
+        boolean isInJdk = onParentPath != null && onParentPath.getProtocol().equals("jrt");
         if (isInJdk) {
             return null;
         }
-        URL given = findResource(path);
-        return given != null ? given : inherited;
+        URL onDesignPath = findResource(path);
+        return onDesignPath != null ? onDesignPath : onParentPath;
     }
 
     /**
+     * Loads a class as its group requires. Unlike an ordinary loader, this method does not ask the parent first, since
+     * the parent would return the design's classes without probes and guards.
+     *
      * @throws ClassNotFoundException if neither the design's class path nor the parent has the class
      * @throws ClassFormatError if the class file cannot be rewritten
      */
@@ -175,15 +198,18 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
         URL file = isShared(name) ? null : classFile(name);
         if (file == null) {
+            // The class is shared or missing, so leave it to the parent.
             return super.loadClass(name, resolve);
         }
         if (!isInDirectory(file)) {
             usesJars = true;
         }
-        return isTool(name) ? tools.loadClass(name) : findClass(name);
+        return isTool(name) ? toolLoader.loadClass(name) : findClass(name);
     }
 
     /**
+     * Defines one of the user's own classes in this loader, or a library's class in the {@link LibraryLoader}.
+     *
      * @throws ClassNotFoundException if the class file is missing or unreadable
      * @throws ClassFormatError if the class file cannot be rewritten
      */
@@ -195,7 +221,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
         }
         synchronized (getClassLoadingLock(name)) {
             try {
-                Class<?> type = isOwn(name, file) ? define(name, file) : libraries.define(name, file);
+                Class<?> type = isOwn(name, file) ? defineOwnClass(name, file) : libraries.define(name, file);
                 loaded.add(type);
                 return type;
             } catch (UncheckedIOException e) {
@@ -204,12 +230,13 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
         }
     }
 
-    private Class<?> define(String name, URL file) {
+    private Class<?> defineOwnClass(String name, URL file) {
         Class<?> known = findLoadedClass(name);
         if (known != null) {
             return known;
         }
-        byte[] code = guarded(name, lineCoverage.withProbes(name, read(file)), this, identityHashes::add);
+        byte[] withProbes = lineCoverage.withProbes(name, read(file));
+        byte[] code = addGuards(name, withProbes, this, identityHashes::add);
         return defineClass(name, code, 0, code.length);
     }
 
@@ -222,7 +249,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     }
 
     /** Adds the guards to a class file. If that fails, the class is rejected, since it must not run unguarded. */
-    private static byte[] guarded(String name, byte[] code, ClassLoader loader, Consumer<String> identityHashes) {
+    private static byte[] addGuards(String name, byte[] code, ClassLoader loader, Consumer<String> identityHashes) {
         try {
             return GuardWriter.rewrite(code, loader, identityHashes);
         } catch (RuntimeException e) {
@@ -246,7 +273,11 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
             this.designLoader = designLoader;
         }
 
-        /** @throws ClassNotFoundException if the design's loader, which does the locking, does not find the class */
+        /**
+         * Leaves every request to the design's loader, which decides the class's group and does the locking.
+         *
+         * @throws ClassNotFoundException if the design's loader does not find the class
+         */
         @Override
         protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
             return designLoader.loadClass(name, resolve);
@@ -257,7 +288,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
             if (known != null) {
                 return known;
             }
-            byte[] code = guarded(name, read(file), this, /* identityHashes= */ line -> {});
+            byte[] code = addGuards(name, read(file), this, /* identityHashes= */ line -> {});
             return defineClass(name, code, 0, code.length);
         }
     }

@@ -31,9 +31,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Counts what one jqwik property has tested, and compares that with what it should have tested.
  *
- * <p>A property runs either jqwik's chains of actions, or runs that pagetwin's own engine plans ({@link EngineRuns}).
- * Both are called runs here. A design is the implementation under test, a preset is a named size of the model, and a
- * gap is something that should have been tested but was not. The class is used in three phases:
+ * <p>A <em>run</em> is one sequence of kernel steps. It is either a chain of actions that jqwik has drawn, or a
+ * sequence that pagetwin's own random search has generated ({@link EngineRuns}). A <em>try</em> is one call of the
+ * property's method by jqwik. A design is the implementation under test, a preset is a named size of the model, and a
+ * gap is an unmet requirement, which fails the property. The class is used in three phases:
  *
  * <ol>
  *   <li>Before the runs, {@link TestSetup} states the requirements: presets, operations and designs to cover.
@@ -43,7 +44,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  */
 final class ChainStatistics {
-    /** The statistics of the property that this thread runs. */
+    /**
+     * The statistics of the property that this thread runs. Chains reach them through {@link #current}, whereas jqwik's
+     * lifecycle hooks use {@link #ofProperty}.
+     */
     static final ThreadLocal<@Nullable ChainStatistics> CURRENT = new ThreadLocal<>();
 
     /** The name under which jqwik's table counts all rejected steps. */
@@ -57,24 +61,30 @@ final class ChainStatistics {
     private final Set<String> notes = new LinkedHashSet<>();
 
     /** What a PASS lists after "not tested:". */
-    private final Set<String> untested = new LinkedHashSet<>();
+    private final Set<String> notTestedItems = new LinkedHashSet<>();
 
-    /** The lines that are printed only for a property with {@code @StatisticsReport}. */
-    private final Set<String> inventory = new LinkedHashSet<>();
+    /** The inventory: details of what was tested, which only a property with {@code @StatisticsReport} prints. */
+    private final Set<String> detailLines = new LinkedHashSet<>();
 
-    /** The steps of each design, by its name. */
+    /** The counts of the steps that ran on each design, by the design's name. */
     private final Map<String, Coverage> stepsByDesign = new LinkedHashMap<>();
 
     /**
-     * The designs whose coverage is judged, by name. A {@code @Provide} method may load its design anew for each try,
-     * so one name can have several loaded copies.
+     * The designs that were passed to {@link #judge}, by name. A {@code @Provide} method may load its design anew for
+     * each try, so one name can have several loaded copies. The first copy stands for all copies.
      */
     private final Map<String, Set<Design>> designs = new LinkedHashMap<>();
 
-    /** The user's actions, each with the number of times that it had already run when this property began. */
+    /**
+     * The actions that the user has added to the chains, each with the number of times that it had already run when
+     * this property began.
+     */
     private final Map<OwnAction, Long> ownActions = new LinkedHashMap<>();
 
-    /** Whether any try has run a chain parameter of the property. The key is the parameter's position, from 1. */
+    /**
+     * For each parameter of the property's method that is a chain: whether any try has called {@code run()} on it. The
+     * key is the parameter's position, counted from 1.
+     */
     private final Map<Integer, Boolean> chainParameterHasRun = new TreeMap<>();
 
     /** Whether the property searches all presets. */
@@ -88,6 +98,7 @@ final class ChainStatistics {
     /** Whether the property has asked for chains or runs. If so, it must not pass unless at least one has run. */
     private boolean expectsRuns;
 
+    /** The directory for the report of a failure. */
     private Path reports = FailureReport.DEFAULT_DIRECTORY;
 
     /** The statistics of the running property, which its hooks share. */
@@ -97,8 +108,8 @@ final class ChainStatistics {
     }
 
     /**
-     * Returns the statistics of this thread's property. A chain from {@code sample()} may run outside any property, and
-     * gets a new object that nobody reads.
+     * Returns the statistics of this thread's property. A user may also draw a chain with jqwik's
+     * {@code Arbitrary.sample()}, outside any property. Such a chain gets a new object that nobody reads.
      */
     static ChainStatistics current() {
         ChainStatistics statistics = CURRENT.get();
@@ -116,8 +127,8 @@ final class ChainStatistics {
     }
 
     /**
-     * Requires that the design runs, and that each of its {@code @Sometimes} conditions is met. A PASS then also
-     * reports the design's line coverage.
+     * Requires that the design runs, and that each of its {@code @Sometimes} conditions holds in at least one state. A
+     * PASS then also reports the design's line coverage.
      */
     void judge(Design design) {
         designs.computeIfAbsent(nameOf(design), key -> new LinkedHashSet<>()).add(design);
@@ -127,13 +138,17 @@ final class ChainStatistics {
         return design instanceof UserDesign userDesign ? userDesign.fullName() : design.name();
     }
 
-    /** Requires a run in each preset, and an effect of each kind of operation. */
+    private static Design firstCopy(Set<Design> copies) {
+        return copies.iterator().next();
+    }
+
+    /** Requires a run in each preset, and that each kind of operation takes effect at least once. */
     void require(List<Preset> presets, List<OpKind> kinds) {
         presets.forEach(preset -> requiredPresets.add(preset.name()));
         kinds.forEach(kind -> requiredOperations.add(kind.name()));
     }
 
-    /** Requires a run of an action of the user. */
+    /** Requires that an action that the user has added runs at least once. */
     void require(OwnAction action) {
         ownActions.putIfAbsent(action, action.runs());
     }
@@ -142,27 +157,34 @@ final class ChainStatistics {
     void tried(List<Object> parameters) {
         for (int index = 0; index < parameters.size(); index++) {
             if (parameters.get(index) instanceof LockstepChain chain) {
-                chainParameterHasRun.merge(index + 1, chain.running() != RunningState.NOT_RUN, Boolean::logicalOr);
+                boolean hasRun = chain.running() != RunningState.NOT_RUN;
+                chainParameterHasRun.merge(index + 1, hasRun, Boolean::logicalOr);
             }
         }
     }
 
-    /** Notes that the property itself has failed. A hook that expects the failure can still pass the test. */
+    /**
+     * Notes that the property itself has failed. The test may still pass, if a jqwik lifecycle hook expects the
+     * failure.
+     */
     void propertyFailed() {
         hasFailed = true;
     }
 
     /** Adds an item to the "not tested" list of a PASS. Unlike the {@link #gaps}, it does not fail the property. */
-    void addUntested(String gap) {
-        untested.add(gap);
+    void addUntested(String item) {
+        notTestedItems.add(item);
     }
 
     /** Adds a line that only a property with {@code @StatisticsReport} prints. */
     void addInventory(String line) {
-        inventory.add(line);
+        detailLines.add(line);
     }
 
-    /** Counts a "chain" or a "run", and returns the observer that counts its steps. */
+    /**
+     * Records the start of a run, and returns the observer that counts its steps. {@code runUnit} is the word for the
+     * run in messages: "chain" or "run".
+     */
     Observer start(String runUnit, Design design, Preset preset) {
         unit = runUnit;
         presetOfEachRun.add(preset.name());
@@ -176,12 +198,17 @@ final class ChainStatistics {
         return total;
     }
 
-    /** Takes note of how a run has ended. A property can pass though a chain has failed, if it catches the error. */
+    /**
+     * Records how a run has ended. The twin holds the run's specification and design. A run that has found a bug gets a
+     * note, since the property may catch the error and pass nevertheless.
+     */
     void ended(Twin twin) {
         boolean hasFoundBug = twin.divergence() != null;
         if (hasFoundBug) {
             notes.add("the " + unit + "s found a bug, which the test catches");
         } else if (!Cleanup.leftOver(twin.machine()).isEmpty()) {
+            // A run ends by reading back and freeing all pages. Some pages are left, because the user has excluded
+            // operations that this needs.
             addUntested("reading back and freeing some pages, which the restrictions prevent");
         }
     }
@@ -191,13 +218,15 @@ final class ChainStatistics {
     }
 
     /**
-     * Gives the counts to jqwik's statistics. A label is created only if there is something to count. jqwik throws for
-     * an empty label, and that error would hide the property's failure.
+     * Gives the counts to jqwik's statistics. {@code Statistics.label} creates a table of counts, and is called only
+     * together with a value to count. jqwik throws for an empty table, and that error would hide the property's
+     * failure.
      */
     void publish() {
         presetOfEachRun.forEach(
                 preset -> Statistics.label(LockstepChains.PRESETS).collect(preset));
         total().operations().forEach((operation, counts) -> {
+            // A call that returns an error, such as ENOMEM, has taken effect. A rejected step was not possible at all.
             collect(operation, counts.taken() + counts.failed());
             collect(REJECTED, counts.rejections());
         });
@@ -214,7 +243,8 @@ final class ChainStatistics {
         if (!hasStarted()) {
             return expectsRuns ? List.of("no step ran; call run() on the chain") : List.of();
         }
-        // The operations that got past their precondition at least once. A failed call, as with ENOMEM, counts too.
+        // The operations that got past their precondition at least once. taken() counts the calls that have succeeded,
+        // and failed() counts the calls that have returned an error such as ENOMEM.
         Set<String> effective = new HashSet<>();
         total().operations().forEach((name, counts) -> {
             if (counts.taken() + counts.failed() > 0) {
@@ -235,24 +265,28 @@ final class ChainStatistics {
             }
         });
         designs.forEach((name, copies) -> {
-            List<String> neverMet =
-                    stepsByDesign.getOrDefault(name, new Coverage()).conditionsNeverMet();
+            Coverage steps = stepsByDesign.getOrDefault(name, new Coverage());
+            List<String> neverMet = steps.conditionsNeverMet();
             addGap(gaps, "no " + unit + " met @Sometimes ", neverMet, /* reached= */ List.of());
-            Design design = copies.iterator().next();
+            // Add the design's own gaps. After a full search, a known bug that was not reproduced is a gap too.
+            Design design = firstCopy(copies);
             gaps.addAll(isFullSearch ? DesignCoverage.untestedByFullSearch(design) : design.untested());
         });
         return gaps;
     }
 
-    /** Takes note that the property searches all presets, and so should reproduce each known bug of its design. */
+    /**
+     * Takes note that the property searches all presets, and so should reproduce each known bug. A known bug is a leak
+     * that was already seen when the design was loaded and inspected.
+     */
     void searchesAllPresets() {
         isFullSearch = true;
     }
 
-    /** The lines that show how to close the designs' gaps. */
+    /** Lines of advice that tell the user how to get the untested parts of the designs tested. */
     List<String> remedies() {
         List<String> lines = new ArrayList<>();
-        designs.values().forEach(copies -> lines.addAll(copies.iterator().next().remedy()));
+        designs.values().forEach(copies -> lines.addAll(firstCopy(copies).remedy()));
         return lines;
     }
 
@@ -262,7 +296,7 @@ final class ChainStatistics {
      */
     private List<String> unrunActions() {
         Map<String, Long> runsByName = new LinkedHashMap<>();
-        ownActions.forEach((action, before) -> runsByName.merge(action.name(), action.runs() - before, Long::sum));
+        ownActions.forEach((action, earlierRuns) -> runsByName.merge(action.name(), action.runs() - earlierRuns, Long::sum));
         List<String> gaps = new ArrayList<>();
         runsByName.forEach((name, runs) -> {
             if (runs == 0) {
@@ -293,27 +327,30 @@ final class ChainStatistics {
             return "the expected failure came after " + Phrases.count(presetOfEachRun.size(), unit);
         }
         Coverage coverage = total();
-        List<String> gaps = new ArrayList<>(untested);
+        List<String> notTested = new ArrayList<>(notTestedItems);
         List<String> remarks = new ArrayList<>(notes);
         for (Set<Design> copies : designs.values()) {
-            Design first = copies.iterator().next();
+            Design first = firstCopy(copies);
             // The caveats of a PASS, such as leaks that the checks cannot rule out.
-            gaps.addAll(first.reservations());
+            notTested.addAll(first.reservations());
             if (first instanceof UserDesign userDesign) {
                 mergeLineCoverage(userDesign, copies);
                 remarks.addAll(userDesign.lineCoverage().notes());
             }
         }
+        // Notes on violated rules that only ask for a human review, and do not fail a run.
         remarks.addAll(coverage.reviewNotes());
-        // differing() lists the operations in which the design chose differently from the reference.
+        // differing() lists the operations in which the design behaved correctly, but not like pagetwin's reference
+        // implementation.
         if (!designs.isEmpty() && !coverage.differing().isEmpty()) {
             remarks.add("chooses otherwise than the reference in " + Phrases.first(3, coverage.differing())
                     + ", see strict()");
         }
+        // Scope.SAMPLE is the caveat that another seed may find more.
         List<String> parts = new ArrayList<>(List.of(summary() + " " + Scope.SAMPLE));
         parts.addAll(remarks);
-        if (!gaps.isEmpty()) {
-            parts.add("not tested: " + String.join("; ", gaps));
+        if (!notTested.isEmpty()) {
+            parts.add("not tested: " + String.join("; ", notTested));
         }
         return String.join("; ", parts);
     }
@@ -327,8 +364,8 @@ final class ChainStatistics {
 
     /** The further lines that a property with {@code @StatisticsReport} prints. */
     List<String> inventory() {
-        List<String> lines = new ArrayList<>(inventory);
-        designs.values().forEach(copies -> lines.addAll(copies.iterator().next().notes()));
+        List<String> lines = new ArrayList<>(detailLines);
+        designs.values().forEach(copies -> lines.addAll(firstCopy(copies).notes()));
         return lines;
     }
 }

@@ -33,7 +33,7 @@ import java.util.List;
  * {@code ChosenRun} leave it as it is and build a copy, which lets {@link NearestFailure} branch from it.
  */
 final class ChosenRun {
-    /** What the command line has opened: the design (the mechanism under test) and the size of the machine. */
+    /** What the command line has opened: the design and the size of the machine. */
     private final Opening opening;
 
     /** The steps so far, and the state of the specification and the design after them. */
@@ -53,6 +53,8 @@ final class ChosenRun {
      */
     void replay(String text) {
         Op op = parseStep(text);
+        // The parser fills in omitted arguments. A URL must have them all, so the step must print exactly as it was
+        // written.
         if (!OpText.of(op).equals(text)) {
             throw errorAtNextStep("'" + text + "' lacks an argument; write them all, as in '" + OpText.of(op) + "'");
         }
@@ -60,9 +62,10 @@ final class ChosenRun {
     }
 
     /**
-     * Takes what the user has typed or clicked: {@code finish}, a move, or a step in the syntax of a step file. If a
-     * move and a step have the same name, the name alone selects the move. The user selects the step by putting its
-     * number in front, as in {@code 5 fork}.
+     * Takes what the user has typed or clicked: the word {@code finish}, a move, or a step.
+     *
+     * <p>A move and a step may have the same name. {@code fork} then means the move, which is the whole system call.
+     * {@code 5 fork} means the single step, since a step may be written with its position in the run in front.
      *
      * @param page the selected page of memory, such as {@code A v0}, which supplies an omitted process and address; may
      *     be empty
@@ -70,11 +73,13 @@ final class ChosenRun {
      */
     void choose(String line, String page) {
         requireNoFailure();
+        // The selected page of memory, which supplies the defaults for omitted arguments.
         Surroundings near = Surroundings.of(this, page);
         if (line.equals(Finish.WORD)) {
             finish();
             return;
         }
+        // Null if the line is not a move.
         Moves.Move move = opening.moves().parse(line, near);
         if (move != null) {
             move.makeIn(run);
@@ -92,7 +97,7 @@ final class ChosenRun {
                 .map(OpKind.Arg::name)
                 .toList();
         // If the user has omitted the process or the address, take it from the selected page.
-        Op op = parseStep(near.complete(step, arguments, "mm", "va"));
+        Op op = parseStep(near.complete(step, arguments, /* defaultable= */ "mm", "va"));
         // The guard is the step's precondition. It returns null if the step is possible.
         Rejection reason = op.guard(run.machine());
         if (reason != null) {
@@ -100,19 +105,20 @@ final class ChosenRun {
             throw new BadInput(OpText.of(op) + " is not possible: " + reason.description()
                     + (advice == null ? "" : "; " + advice));
         }
-        // A raced step is a step during which a concurrent access to a PTE happens.
+        // A Raced is a step during which another CPU accesses a PTE. That access has a precondition of its own.
         if (op instanceof Raced raced && !raced.race().isPossible(run.machine())) {
             throw errorAtNextStep("this race cannot happen; it needs a PTE of a running process");
         }
         take(op);
     }
 
-    /** Completes all work that the kernel has in progress. */
+    /** Takes the remaining steps of all kernel calls that earlier steps have begun. */
     private void finish() {
         if (Finishing.unfinished(run.machine()).isEmpty()) {
             throw new BadInput(Finish.WORD + " is not possible: nothing is in progress");
         }
-        Finish.in(run, op -> true);
+        // The predicate tells which operations the modelled Linux release has. Here it has all of them.
+        Finish.in(run, /* release= */ op -> true);
         requireWithinLimit();
     }
 
@@ -124,24 +130,31 @@ final class ChosenRun {
         }
     }
 
+    /** Appends a step, whether or not the specification accepts it. Throws if the run has failed or is too long. */
     void take(Op op) {
         requireNoFailure();
         requireRoomFor(1);
         run.take(op);
     }
 
-    /** Checks the length after a move, whose number of steps is not known beforehand. */
+    /**
+     * Throws if the run is too long already. A move is checked afterwards, since its length is not known beforehand.
+     */
     private void requireWithinLimit() {
         requireRoomFor(0);
     }
 
+    /** Throws if this number of further steps would make the run too long for the web page. */
     private void requireRoomFor(int steps) {
         if (run.ops().size() + steps > opening.mostSteps()) {
             throw errorAtNextStep("the run is too long; the most steps are " + opening.mostSteps());
         }
     }
 
-    /** Returns a copy with the {@link Cleanup} appended, whose steps read every page back and free everything. */
+    /**
+     * Returns a copy with further steps that read every page back and free everything. Many lost tags and leaks show
+     * only then.
+     */
     ChosenRun ended() {
         ChosenRun ended = copy();
         Cleanup.end(ended.run);
@@ -181,8 +194,8 @@ final class ChosenRun {
         try {
             move.makeIn(copy.run);
         } catch (BadInput stuck) {
-            // The move cannot be completed, since the design chose differently from the specification.
-            // Keep its steps so far, as they may still show a failure.
+            // The move cannot be completed. The design may have made a legal choice that the move did not expect. Keep
+            // the steps taken so far, since they may still show a failure.
         }
         return copy;
     }
@@ -211,10 +224,12 @@ final class ChosenRun {
         return opening;
     }
 
+    /** How closely the design must match the specification. */
     Compare compare() {
         return run.twin().comparison();
     }
 
+    /** The specification's state after the last step. */
     Machine machine() {
         return run.machine();
     }
@@ -227,17 +242,20 @@ final class ChosenRun {
         return run.hasFailed();
     }
 
+    /** The steps in the form in which a counterexample file lists them. {@link #ops} gives the bare operations. */
     List<Counterexample.Step> steps() {
         return Counterexample.steps(run.recorded());
     }
 
     /**
-     * Runs the steps again, and records each state and hook call. Throws if the design does not repeat its behaviour.
+     * Runs the steps again, and records each state and each call of the design's methods, for display. Throws if the
+     * design does not repeat its behaviour.
      */
     RecordedRun recording() {
         RecordedRun recording = RecordedRun.of(opening.bounds(), opening.design(), compare(), ops());
         boolean failedAgain = recording.divergence() != null;
-        if (recording.lastStep() != run.ops().size() || failedAgain != hasFailed()) {
+        boolean endedAtSameStep = recording.lastStep() == run.ops().size();
+        if (!endedAtSameStep || failedAgain != hasFailed()) {
             throw opening.design().notRepeated();
         }
         return recording;
@@ -245,15 +263,20 @@ final class ChosenRun {
 
     /** The failure, with all steps. Call only if the run {@link #hasFailed}. */
     Counterexample counterexample() {
+        // byHand builds the counterexample from the user's steps as they are, without searching or shrinking.
         Counterexample cex = Hunt.byHand(opening.design(), compare(), opening.bug(), opening.bounds(), run.recorded());
         return cex.withDescription(cex.description(), opening.why());
     }
 
-    /** The run as the text of a step file, for download. Call only if the run has not failed. */
+    /**
+     * The run as the text of a step file, which lists the steps so that they can be replayed. Call only if the run has
+     * not failed.
+     */
     String stepFile() {
         if (run.ops().isEmpty()) {
             throw new BadInput("there is nothing to download; take a step first");
         }
+        // A transcript writes down the steps of a run while they are taken, so take all steps again on a new run.
         LiveRun again = opening.boot(compare());
         Transcript transcript = Transcript.following(again);
         run.ops().forEach(again::take);

@@ -36,9 +36,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The HTTP server of {@code show --serve}, with which the user steps through the model in a browser. It keeps no state:
- * the URL of each request has all steps so far ({@link StepQuery}), and they are replayed from boot. {@link #answer}
- * lists the endpoints.
+ * The HTTP server of {@code show --serve}, with which the user runs the model of the kernel in a browser, one operation
+ * (a <em>step</em>) at a time. The server keeps no state. The URL of each request has all steps so far
+ * ({@link StepQuery}), and the server replays them on a newly booted model. The result is a {@link ChosenRun}.
+ * {@link #answer} lists the endpoints.
+ *
+ * <p>The user can select a page of memory, whose name the URL holds in {@code query.page()}. The steps that are offered
+ * and searched are those near the selected page ({@link Surroundings}).
  *
  * <p>The server listens only on the loopback interface, and has two more protections:
  * <ul>
@@ -53,7 +57,10 @@ public final class StepServer implements AutoCloseable {
     private static final String PLAIN_TEXT = "text/plain";
     private static final String HTML = "text/html";
 
-    /** How long a new search waits for the previous search to end. The user may have cancelled that search just now. */
+    /** Matches this machine with any port, since the user may reach the server through a port that ssh forwards. */
+    private static final String LOCAL_HOST = "(127\\.0\\.0\\.1|localhost)(:\\d+)?";
+
+    /** How long a new search waits for the previous search to end. A cancelled search needs a moment to notice. */
     private static final int SECONDS_TO_CANCEL = 3;
 
     /**
@@ -67,7 +74,7 @@ public final class StepServer implements AutoCloseable {
     private final String tokenPath;
 
     private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
-    /** Allows only one search at a time. */
+    /** Allows only one {@link #search} for a failure at a time. */
     private final Semaphore searchPermit = new Semaphore(1);
 
     private StepServer(Opening opening, HttpServer server) {
@@ -123,9 +130,9 @@ public final class StepServer implements AutoCloseable {
     private void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             String path = String.valueOf(exchange.getRequestURI().getRawPath());
-            // Any port will do, since the user may reach the server through a port that ssh forwards.
+            // A request with several Host headers, or with none, gives a text that does not match.
             String host = String.join(",", exchange.getRequestHeaders().getOrDefault("Host", List.of()));
-            if (!host.matches("(127\\.0\\.0\\.1|localhost)(:\\d+)?")) {
+            if (!host.matches(LOCAL_HOST)) {
                 send(exchange, HTTP_FORBIDDEN, PLAIN_TEXT, "this server answers only as 127.0.0.1 or localhost");
             } else if (!startsWithToken(path)) {
                 send(
@@ -156,6 +163,7 @@ public final class StepServer implements AutoCloseable {
         }
     }
 
+    /** Whether the request is invalid or asks for something unsupported. Any other error is a bug in pagetwin. */
     private static boolean isUsersError(Throwable e) {
         return e instanceof BadInput || e instanceof Unsupported;
     }
@@ -165,8 +173,16 @@ public final class StepServer implements AutoCloseable {
     }
 
     /**
-     * Serves one endpoint. The empty name is the main page, {@code next} is the HTML fragment with the possible next
-     * steps, and {@code take} adds a step and redirects to the page of the longer run.
+     * Serves one endpoint:
+     *
+     * <ul>
+     *   <li>the empty name is the main web page;
+     *   <li>{@code next} is the HTML fragment with the possible next steps;
+     *   <li>{@code take} adds what the user has typed or clicked ({@code query.line()}) to the run, and redirects to
+     *       the URL of the longer run;
+     *   <li>{@code search} looks for further steps that make the run fail;
+     *   <li>{@code download} is the run as a file.
+     * </ul>
      */
     private void answer(HttpExchange exchange, String endpoint, StepQuery query) throws IOException {
         switch (endpoint) {
@@ -206,7 +222,7 @@ public final class StepServer implements AutoCloseable {
         String error = "";
         try {
             query.replayOn(run);
-            // Called only to reject an unknown page of memory.
+            // The result is not needed. The call throws if the URL selects a page of memory that does not exist.
             Surroundings.of(run, query.page());
         } catch (BadInput e) {
             error = errorLine(e);
@@ -214,19 +230,30 @@ public final class StepServer implements AutoCloseable {
         send(exchange, HTTP_OK, HTML, ServedPages.page(run, error));
     }
 
-    /** Sends the run as a file: a counterexample if it has failed, otherwise a step file. */
+    /**
+     * Sends the run as a file: a counterexample if the run has failed, and otherwise a step file, which just lists the
+     * steps.
+     */
     private static void download(HttpExchange exchange, ChosenRun run) throws IOException {
-        Counterexample cex = run.hasFailed() ? run.counterexample() : null;
-        String fileName = cex == null ? "by-hand" + StepFile.EXTENSION : cex.id() + Counterexamples.EXTENSION;
-        String text = cex == null ? run.stepFile() : Counterexamples.print(cex);
+        String fileName;
+        String text;
+        if (run.hasFailed()) {
+            Counterexample counterexample = run.counterexample();
+            fileName = counterexample.id() + Counterexamples.EXTENSION;
+            text = Counterexamples.print(counterexample);
+        } else {
+            fileName = "by-hand" + StepFile.EXTENSION;
+            text = run.stepFile();
+        }
         exchange.getResponseHeaders().set("Content-Disposition", "attachment; filename=" + fileName);
         send(exchange, HTTP_OK, PLAIN_TEXT, text);
     }
 
     /**
-     * Runs a {@link NearestFailure} search, and streams its reports as lines that begin with {@code progress},
-     * {@code found}, {@code result} or {@code error}. The browser cancels by closing the connection: the next write
-     * then fails, and that error serves as the search's stop flag.
+     * Searches for a few further steps after which the design differs from the specification. Streams the search's
+     * reports as lines that begin with {@code progress}, {@code found}, {@code result} or {@code error}. The browser
+     * cancels by closing the connection: the next write then fails, {@code checkError} returns true, and the search
+     * stops.
      */
     private void search(HttpExchange exchange, StepQuery query) throws IOException {
         ChosenRun run = replay(query);
@@ -241,15 +268,17 @@ public final class StepServer implements AutoCloseable {
             NearestFailure nearest = NearestFailure.search(
                     run,
                     near,
-                    NearestFailure.MOST_ENTRIES,
+                    /* budget= */ NearestFailure.MOST_ENTRIES,
                     text -> lines.println("progress " + text),
-                    lines::checkError);
-            ChosenRun failed = nearest.failed();
-            if (failed != null) {
-                lines.println("found " + query.addressOf(failed));
+                    /* stop= */ lines::checkError);
+            // Null if the search has found no failure.
+            ChosenRun failingRun = nearest.failed();
+            if (failingRun != null) {
+                lines.println("found " + query.addressOf(failingRun));
             }
             lines.println("result " + nearest.message());
         } catch (RuntimeException | LinkageError | VirtualMachineError e) {
+            // The status has been sent already, so report the error in the stream.
             lines.println("error " + errorLine(e));
         } finally {
             searchPermit.release();

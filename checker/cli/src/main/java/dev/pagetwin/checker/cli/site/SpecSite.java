@@ -34,19 +34,23 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Generates the static web site of {@code pagetwin spec}. The index shows state diagrams, such as that of a PTE, and
- * links to these directories:
+ * Generates the static web site of {@code pagetwin spec}. The site documents the specification, an executable model of
+ * Linux's memory management. The index shows state diagrams, such as the diagram of a PTE's states, and links to these
+ * directories:
  * <ul>
- *   <li>{@code arrows}: a page for each arrow, which is a change of state in a diagram;
- *   <li>{@code rules}: a page for each operation of the specification, with its code;
- *   <li>{@code traces}: for each arrow and each operation that causes it, a shortest run that takes the arrow;
+ *   <li>{@code arrows}: a page for each arrow. An arrow is a transition in a diagram, and a run <em>takes</em> the
+ *       arrow if it makes that change of state;
+ *   <li>{@code rules}: a page for each operation of the specification. The operation's code is called its
+ *       <em>rule</em>;
+ *   <li>{@code traces}: for each arrow and each operation that causes it, a <em>trace</em>, which is a shortest run
+ *       that takes the arrow by that operation;
  *   <li>{@code counterexamples}: for each checked property, a run in which a seeded bug (a deliberate mistake) violates
  *       it;
  *   <li>{@code source}: the specification's source files.
  * </ul>
  *
- * <p>Generation starts at {@link #addIndex}. Each {@code add} method puts its pages into {@link #files}, and some also
- * return a view: a record with the data that the HTML templates read.
+ * <p>Generation starts at {@link #addIndex}. Each {@code add} method puts its pages into {@link #contentByPath}, and
+ * some also return a view: a record with the data that the HTML templates read.
  */
 public final class SpecSite {
     /** The first page. All others lie one directory below it. */
@@ -54,10 +58,16 @@ public final class SpecSite {
 
     private static final String TITLE = "The pagetwin specification";
 
-    /** Draws the diagrams, and knows which arrows the model takes and which were seen on real Linux kernels. */
+    /** Stands for an operation's name when it does not matter which operation has taken an arrow. */
+    private static final String ANY_OPERATION = Sighting.ANY;
+
+    /**
+     * Draws the diagrams. It also holds two kinds of recorded data: {@code traces()} has the traces of the model's
+     * arrows, and {@code kernels()} has, for each tested Linux kernel, the arrows that it was seen to take.
+     */
     private final Flowcharts charts = new Flowcharts(ArrowTraces.recorded(), LinuxFindings.allRecordings());
     /** The pages so far, by their relative paths. */
-    private final Map<String, String> files = new TreeMap<>();
+    private final Map<String, String> contentByPath = new TreeMap<>();
     /** The operations whose pages have been added. */
     private final Map<OpKind, RuleView> rules = new HashMap<>();
     /** The classes whose source pages have been added. */
@@ -72,19 +82,29 @@ public final class SpecSite {
     /**
      * An arrow, with the operations that cause it.
      *
-     * @param seen the Linux releases that were seen to make this change of state; empty if none was
+     * @param seen the Linux releases that were seen to take the arrow, such as "6.12, 7.3"; empty if there are none
+     * @param evidence for each of those kernels, the system calls with which it took the arrow
      */
     private record ArrowView(Arrow arrow, String seen, List<LinuxCalls> evidence, List<OperationView> operations) {}
 
     /** The system calls with which a real kernel was seen to take an arrow. */
     private record LinuxCalls(String kernel, String calls) {}
 
-    /** An operation that takes an arrow. */
+    /**
+     * An operation that takes an arrow.
+     *
+     * @param tracePage the path of the trace's page
+     * @param steps the names of the trace's operations, in order
+     * @param seen the Linux releases that were seen to take the arrow by this operation
+     */
     private record OperationView(RuleView rule, ArrowTrace trace, String tracePage, List<String> steps, String seen) {}
 
     /**
-     * A rule is the code of one operation. {@code function} is the Linux function that it models, and {@code spans} are
-     * the pieces of its highlighted code.
+     * The code of one operation.
+     *
+     * @param function the Linux function that the operation models
+     * @param file the name of the operation's source file, without {@code .java}
+     * @param spans the code, cut into pieces for syntax highlighting and links
      */
     private record RuleView(String name, String function, String comment, String file, List<RuleSource.Span> spans) {}
 
@@ -95,16 +115,16 @@ public final class SpecSite {
         this.progress = progress;
     }
 
-    /** The content of each file, by its relative path. Deterministic. */
+    /** Generates the site, and returns the content of each file by its relative path. The result is always the same. */
     public static Map<String, String> files(Progress progress) {
         SpecSite site = new SpecSite(progress);
         site.addIndex();
-        site.files.put("assets/mermaid.min.js", Flowcharts.mermaidScript());
-        site.files.put("assets/site.js", Resource.text(SpecSite.class, "site.js"));
-        site.files.put(
+        site.contentByPath.put("assets/mermaid.min.js", Flowcharts.mermaidScript());
+        site.contentByPath.put("assets/site.js", Resource.text(SpecSite.class, "site.js"));
+        site.contentByPath.put(
                 "assets/site.css",
                 Resource.text(SpecSite.class, "drawing.css") + Resource.text(SpecSite.class, "site.css"));
-        return site.files;
+        return site.contentByPath;
     }
 
     /** Whether a text is the {@link #INDEX} of this site, in any version. */
@@ -112,26 +132,31 @@ public final class SpecSite {
         return html.contains("<title>" + TITLE + "</title>");
     }
 
+    /** Adds the index, and with it every page to which the index leads. */
     private void addIndex() {
-        Map<String, Object> model = new HashMap<>();
-        model.put("diagrams", Stream.of(Diagram.values()).map(this::addDiagram).toList());
-        model.put("chapters", Ops.CHAPTERS.stream().map(this::addChapter).toList());
+        Map<String, Object> templateData = new HashMap<>();
+        templateData.put("diagrams", Stream.of(Diagram.values()).map(this::addDiagram).toList());
+        templateData.put("chapters", Ops.CHAPTERS.stream().map(this::addChapter).toList());
         // The core specifications: each is a small, separate model of one subject.
         for (Class<?> core : List.of(TaggedSwap.class, ContpteBlocks.class, DynamicTagStorage.class)) {
             addSource(core.getSimpleName());
         }
-        model.put("seen", seenOnLinux());
-        model.put("kernels", charts.kernels());
-        model.put("searched", Phrases.count(ArrowTraces.STATES, "state"));
-        model.put("example", SwapExample.table());
+        templateData.put("seen", seenOnLinux());
+        templateData.put("kernels", charts.kernels());
+        // How many states were searched for the traces, on each size of the model.
+        templateData.put("searched", Phrases.count(ArrowTraces.STATES, "state"));
+        // The introductory example, which follows one page through swap: a table in the index, and a page of its own.
+        templateData.put("example", SwapExample.table());
         addTrace("traces/example.html", "One page through swap", SwapExample.run(), Diagram.SAVED_TAGS);
+        // The tables of the model's sizes that have been searched exhaustively. A preset is a named size.
         CheckedSizes sizes = new CheckedSizes();
-        model.put("sizes", sizes.bySubject());
-        model.put("presets", sizes.byPreset());
-        addProperties(model);
-        addPage(INDEX, "index", TITLE, model);
+        templateData.put("sizes", sizes.bySubject());
+        templateData.put("presets", sizes.byPreset());
+        addProperties(templateData);
+        addPage(INDEX, /* template= */ "index", TITLE, templateData);
     }
 
+    /** Adds the rule pages of all operations in a chapter. */
     private ChapterView addChapter(String name) {
         return new ChapterView(
                 name,
@@ -142,7 +167,7 @@ public final class SpecSite {
                         .toList());
     }
 
-    /** For each diagram, how many of its arrows each release has taken. */
+    /** Builds the table that says, for each diagram, how many of its arrows each Linux release was seen to take. */
     private SpecTable seenOnLinux() {
         List<String> headings = new ArrayList<>(List.of("diagram", "arrows"));
         charts.kernels().forEach(kernel -> headings.add("seen on " + kernel.release()));
@@ -152,8 +177,9 @@ public final class SpecSite {
             List<String> row = new ArrayList<>(List.of(diagram.title(), String.valueOf(arrows.size())));
             for (SeenOnLinux kernel : charts.kernels()) {
                 long seen = arrows.stream()
-                        .filter(arrow -> charts.seenOn(arrow, Sighting.ANY).contains(kernel))
+                        .filter(arrow -> charts.seenOn(arrow, ANY_OPERATION).contains(kernel))
                         .count();
+                // whyNotCompared() gives a reason only for a diagram that is never compared with real kernels.
                 boolean isComparedWithLinux = diagram.whyNotCompared().isEmpty();
                 row.add(isComparedWithLinux ? String.valueOf(seen) : "not compared");
             }
@@ -164,20 +190,25 @@ public final class SpecSite {
 
     /**
      * Puts the lists of checked properties into the index's template data, and adds the counterexamples that they link
-     * to. A rule for real kernels is listed only if the model has no property of the same name.
+     * to. There are two lists. The first has the properties of the model, each with a counterexample that breaks it (a
+     * {@link BrokenProperty}). The second has the further properties that are checked on real kernels. These are called
+     * kernel rules, and have nothing to do with the rules of operations.
      */
     private void addProperties(Map<String, Object> index) {
         Map<String, List<BrokenProperty>> propertiesByKind = BrokenProperty.byKind();
         List<LinuxFindings.Rule> kernelRules = new ArrayList<>();
-        // The rules for real kernels come from the "pagetwin linux" part, which a build may lack.
+        // The kernel rules come from the module of "pagetwin linux". A build without that module supplies none.
         LinuxFindings.supplied().forEach(findings -> kernelRules.addAll(findings.rules()));
+        // The ids of the seeded bugs to whose counterexamples the lists link. A counterexample has the id of its bug.
         Set<String> linkedBugs = new HashSet<>();
         for (List<BrokenProperty> properties : propertiesByKind.values()) {
             for (BrokenProperty property : properties) {
                 linkedBugs.add(property.cex().id());
+                // Do not list a property twice.
                 kernelRules.removeIf(rule -> rule.name().equals(property.name()));
             }
         }
+        // A kernel rule links to a seeded bug of the model that breaks the rule, if there is one.
         kernelRules.forEach(rule -> linkedBugs.add(rule.modelBug()));
         for (Counterexample cex : BrokenProperty.ofSeededBugs().values()) {
             SeededBug bug = SeededBugs.named(cex.id());
@@ -207,9 +238,10 @@ public final class SpecSite {
                         .map(this::addArrowTraces)
                         .toList());
         for (ArrowView arrowView : view.arrows()) {
+            // The template gets the whole diagram as "view", and the page's own arrow as "shown".
             addPage(
                     "arrows/" + arrowView.arrow().id() + ".html",
-                    "arrow",
+                    /* template= */ "arrow",
                     diagram.title() + ": " + arrowView.arrow().label(),
                     Map.of("view", view, "shown", arrowView));
         }
@@ -220,14 +252,16 @@ public final class SpecSite {
     private ArrowView addArrowTraces(Arrow arrow) {
         List<LinuxCalls> evidence = new ArrayList<>();
         for (SeenOnLinux linux : charts.kernels()) {
-            String calls = linux.programs().get(new Sighting(arrow, Sighting.ANY));
+            // The shortest system calls that made this kernel take the arrow; null if it was never seen to take it.
+            String calls = linux.programs().get(new Sighting(arrow, ANY_OPERATION));
             if (calls != null) {
                 evidence.add(new LinuxCalls(linux.kernel(), calls));
             }
         }
+        // ranked() gives one trace for each operation that causes the arrow, the most important first.
         return new ArrowView(
                 arrow,
-                charts.releases(arrow, Sighting.ANY),
+                charts.releases(arrow, ANY_OPERATION),
                 evidence,
                 charts.ranked(arrow).stream().map(this::addOperation).toList());
     }
@@ -287,11 +321,9 @@ public final class SpecSite {
         return rule;
     }
 
-    /**
-     * Adds a source file, and every file whose methods it calls. An empty name, as in a span without a link, is
-     * ignored.
-     */
+    /** Adds the page of a source file, unless it exists. Then does the same for every file to which its code links. */
     private void addSource(String file) {
+        // A span of code without a link has an empty file name.
         if (file.isEmpty() || !sourceFiles.add(file)) {
             return;
         }
@@ -302,16 +334,18 @@ public final class SpecSite {
 
     /** Fills a template with the content and with the data that every page needs, such as the menu. */
     private void addPage(String page, String template, String title, Map<String, Object> content) {
-        Map<String, Object> model = new HashMap<String, Object>(content);
-        model.put("title", title);
-        model.put("root", page.equals(INDEX) ? "" : "../");
-        model.put("comparedWithLinux", !charts.kernels().isEmpty());
-        model.put("menu", List.of(Diagram.values()));
-        add(page, Templates.page(SpecSite.class, template, model, ""));
+        Map<String, Object> templateData = new HashMap<String, Object>(content);
+        templateData.put("title", title);
+        // The relative path from this page to the top of the site.
+        templateData.put("root", page.equals(INDEX) ? "" : "../");
+        templateData.put("comparedWithLinux", !charts.kernels().isEmpty());
+        templateData.put("menu", List.of(Diagram.values()));
+        add(page, Templates.page(SpecSite.class, template, templateData, /* script= */ ""));
     }
 
     private void add(String page, String html) {
-        files.put(page, html);
-        progress.at(Phrases.count(files.size(), "page"), /* done= */ 0, /* total= */ 0);
+        contentByPath.put(page, html);
+        // The total is not known in advance, so show only the number of pages so far.
+        progress.at(Phrases.count(contentByPath.size(), "page"), /* done= */ 0, /* total= */ 0);
     }
 }

@@ -29,22 +29,24 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Finds saved tags that a user's design (the implementation under test) has leaked, by counting the Java objects in its
- * fields.
+ * Finds memory leaks in a user's design (the implementation under test), by counting the Java objects in its fields. A
+ * design saves the memory tags of a page when the page is swapped out, and must free them when the swap slot is freed.
  *
  * <p>In a model with two swap slots, a leak looks the same as a small pool. So this class first learns, on a larger
  * machine, how many objects the design may keep. It then applies those limits to the small machines:
  *
  * <ol>
- *   <li>{@link #learn} runs a {@link LeakTrial} for each variant of the {@link SwapWorkload}. The trials count objects
- *       by {@link Place}: a field, and a path below it such as "the values of this map".
+ *   <li>{@link #learn} runs many <em>trials</em> ({@link LeakTrial}). A trial has several <em>rounds</em>, and each
+ *       round swaps pages out and releases them again. Each trial has another {@link Variant}, such as another pattern
+ *       of tags. The trials count objects by <em>place</em>: a field, and a path below it such as "the values of this
+ *       map".
  *   <li>A place that grows with the pages in swap gets a limit: the number of objects that may remain once swap is
  *       empty. Its field is then called judged.
  *   <li>During a test, {@link #check} reports each place that exceeds its limit while swap is empty.
  * </ol>
  *
- * <p>A field that keeps objects for reuse is {@link #unjudged}, since what it keeps may be a leak. The design must
- * check such a field itself, in its {@code leakedTags}.
+ * <p>A field that keeps objects for reuse is called {@linkplain #unjudged unjudged}, since counting cannot tell whether
+ * a kept object will ever be reused. The design must check such a field itself, in its {@code leakedTags}.
  */
 final class LeakRule {
     private static final Comparator<Field> BY_NAME =
@@ -57,23 +59,25 @@ final class LeakRule {
     /** The number of swap slots of a trial's machine, for messages. */
     private static final int SLOTS = 2 * SwapWorkload.PAGES;
 
+    /** The seed of the random tags in the trials. */
     private static final long TAG_SEED = 0;
+    /** The seed for repeating a trial with other tags, which shows whether a field's values depend on the tags. */
     private static final long OTHER_TAG_SEED = 1;
 
     /**
      * The number of objects that a place may hold while swap is empty.
      *
-     * @param whileResident whether a page may also keep its object while it is in memory. The limit then applies only
-     *     while no page is in memory
-     * @param afterBusyLock whether the limit also applies once a trylock has failed. After a failed trylock a design
-     *     may defer its frees. So this is true only if the trials show that the design never makes those frees later
+     * @param keptWhileResident whether the design keeps a page's object after the page is swapped in again. The limit
+     *     then applies only while no page is in memory
+     * @param appliesAfterFailedTrylock whether the limit still applies once a trylock has failed. Normally it does not,
+     *     since the design may then free its objects later. It does if a trial with failing trylocks has leaked
      */
-    private record Limit(int objects, boolean whileResident, boolean afterBusyLock) {
+    private record Limit(int objects, boolean keptWhileResident, boolean appliesAfterFailedTrylock) {
         boolean applies(boolean anyResident, boolean trylockHasFailed) {
-            if (anyResident && whileResident) {
+            if (anyResident && keptWhileResident) {
                 return false;
             }
-            return !trylockHasFailed || afterBusyLock;
+            return !trylockHasFailed || appliesAfterFailedTrylock;
         }
     }
 
@@ -83,11 +87,12 @@ final class LeakRule {
     private final Set<Field> judged = new TreeSet<>(BY_NAME);
 
     /**
-     * The fields that keep objects for reuse, among which a leak can hide. A field can be in both sets, if only some of
-     * its places have a reliable limit.
+     * The fields that keep objects for reuse, among which a leak can hide. A field can be both judged and unjudged, if
+     * only some of its places have a reliable limit.
      */
     private final Set<Field> unjudged = new TreeSet<>(BY_NAME);
 
+    /** The fields that have already leaked in a trial. */
     private final Set<Field> leaking = new TreeSet<>(BY_NAME);
 
     /** The design's fields whose type can hold objects. */
@@ -101,53 +106,62 @@ final class LeakRule {
     /**
      * Learns the rule for a design.
      *
-     * @param designs creates a new instance of the design
+     * @param designFactory creates a new instance of the design
      * @param triesLocks whether the design uses trylocks, and so also needs trials in which they fail
      * @param failures gets a message if the design throws, or saves no page
      */
-    static LeakRule learn(Supplier<ArchHooks> designs, boolean triesLocks, Consumer<String> failures) {
+    static LeakRule learn(Supplier<ArchHooks> designFactory, boolean triesLocks, Consumer<String> failures) {
         LeakRule rule = new LeakRule();
         try {
-            rule.learnFromTrials(designs, triesLocks, failures);
+            rule.learnFromTrials(designFactory, triesLocks, failures);
         } catch (Throwable e) {
             failures.accept("with " + SLOTS + " slots the design fails, " + Thrown.describe(Thrown.caught(e)));
         }
         return rule;
     }
 
-    private void learnFromTrials(Supplier<ArchHooks> designs, boolean triesLocks, Consumer<String> failures) {
+    private void learnFromTrials(Supplier<ArchHooks> designFactory, boolean triesLocks, Consumer<String> failures) {
+        // The places that were seen to grow for ever. The trials share this set, so that later trials can stop sooner.
         Set<Place> endless = new HashSet<>();
         List<LeakTrial> trials = new ArrayList<>();
         for (Variant variant : Variant.all(triesLocks)) {
-            trials.add(LeakTrial.run(designs.get(), variant, TAG_SEED, endless));
+            trials.add(LeakTrial.run(designFactory.get(), variant, TAG_SEED, endless));
         }
         if (trials.stream().anyMatch(LeakTrial::refusedFirstPage)) {
             failures.accept("with " + SLOTS + " slots the design refuses to save the first page, "
                     + "so leaks cannot be judged");
         }
-        ObjectGraph.fields(designs.get().getClass()).stream()
+        ObjectGraph.fields(designFactory.get().getClass()).stream()
                 .filter(LeakRule::canHoldObjects)
                 .forEach(containers::add);
         trials.forEach(trial -> usedPlaces.addAll(trial.usedPlaces()));
 
-        // Few designs need a trial to be repeated with other tags, so that happens on demand.
+        // A trial seldom needs to be repeated with other tags, so each repeat runs only on demand.
         Map<Variant, LeakTrial> reruns = new HashMap<>();
         Function<Variant, LeakTrial> withOtherTags = variant ->
-                reruns.computeIfAbsent(variant, key -> LeakTrial.run(designs.get(), variant, OTHER_TAG_SEED, endless));
+                reruns.computeIfAbsent(variant, key -> LeakTrial.run(designFactory.get(), variant, OTHER_TAG_SEED, endless));
         for (Place place : placesToClassify(trials)) {
             addLimit(place, groupByUse(place, trials, withOtherTags));
         }
 
+        // A design may also have its own allocator, with a fixed number of cells. It leaks cells without any change in
+        // the number of objects, so its fields are unjudged. A design can be full if it has refused to save a page.
         boolean canBeFull = trials.stream().anyMatch(LeakTrial::wasFull);
-        for (Place place : FixedPools.of(designs, canBeFull)) {
+        for (Place place : FixedPools.of(designFactory, canBeFull)) {
             if (!limits.containsKey(place)) {
                 unjudged.add(place.field());
             }
         }
     }
 
+    /** Whether a swap slot is in use, or a folio is isolated for reclaim or migration. */
+    private static boolean mayNeedSavedTags(Kernel kernel) {
+        return kernel.tagAccess().anyNonPresent();
+    }
+
     private static boolean canHoldObjects(Field field) {
         Class<?> type = field.getType();
+        // For an array, look at the type of its elements.
         Class<?> element = Objects.requireNonNullElse(type.getComponentType(), type);
         return !element.isPrimitive() && !NON_CONTAINERS.contains(type);
     }
@@ -160,6 +174,7 @@ final class LeakRule {
     private static Set<Place> placesToClassify(List<LeakTrial> trials) {
         Set<Place> places = new HashSet<>();
         for (LeakTrial trial : trials) {
+            // oldSlots() is the trial's last large round, and swapped() holds its counts with all pages in swap.
             places.addAll(trial.oldSlots().swapped().objects().keySet());
             trial.afterFirstPage().objects().forEach((place, objects) -> {
                 if (objects > 1) {
@@ -171,12 +186,19 @@ final class LeakRule {
     }
 
     /**
-     * Groups the trials by how they have used a place.
+     * Groups the trials by what the design did with the objects at a place: it has freed them ({@code FREED}), kept
+     * them for reuse ({@code REUSED}), lost them ({@code LEAKED}), or never needed more of them ({@code BOUNDED}).
      *
-     * <p>One case needs more than one trial: a place that keeps an object for each slot that was ever used. That is a
-     * leak if another trial frees those objects, or if the field holds tags and the design allocates tag buffers. If
-     * the field holds no tags, the place is just a table that is indexed by slot. If the design allocates no buffers,
-     * the place models tags that are stored on the swap device itself.
+     * <p>A single trial cannot classify a place that keeps an object for each slot that was ever used. The first of
+     * these rules that applies decides:
+     *
+     * <ol>
+     *   <li>If another trial frees those objects, then keeping them is a leak.
+     *   <li>If the design never allocates a tag buffer from the kernel, there is no leak. The place then stands for
+     *       tags that are stored on the swap device itself.
+     *   <li>If the field holds no tags, there is no leak. The place is just a table that is indexed by slot.
+     *   <li>Otherwise it is a leak.
+     * </ol>
      *
      * @param withOtherTags gives the trial of a variant with other tags. If a field has other values in that trial, the
      *     field holds tags
@@ -188,9 +210,10 @@ final class LeakRule {
         Map<Use, List<LeakTrial>> trialsByUse = new HashMap<>();
         for (LeakTrial trial : trials) {
             BooleanSupplier holdsTags = () -> trial.differsIn(place.field(), withOtherTags.apply(trial.variant()));
-            Use use = trial.classify(place, () -> isEverFreed || (allocates && holdsTags.getAsBoolean()));
-            // A trial in which trylocks fail (busy locks) counts only if it leaks, since the design may then defer its
-            // frees.
+            BooleanSupplier slotEntriesLeak = () -> isEverFreed || (allocates && holdsTags.getAsBoolean());
+            Use use = trial.classify(place, slotEntriesLeak);
+            // In a trial with busy locks, trylocks are made to fail. The design may then free its objects late, which
+            // distorts the counts. So keep such a trial only if it shows a leak.
             if (use == Use.LEAKED || !trial.hasBusyLocks()) {
                 trialsByUse.computeIfAbsent(use, key -> new ArrayList<>()).add(trial);
             }
@@ -200,19 +223,19 @@ final class LeakRule {
 
     /** Gives a place its limit, or marks its field as unjudged if the trials show no reliable limit. */
     private void addLimit(Place place, Map<Use, List<LeakTrial>> trialsByUse) {
-        List<LeakTrial> freeing = trialsByUse.getOrDefault(Use.FREED, List.of());
+        List<LeakTrial> freeingTrials = trialsByUse.getOrDefault(Use.FREED, List.of());
         boolean leaks = trialsByUse.containsKey(Use.LEAKED);
         if (!leaks) {
             // If the rounds leave different numbers of objects behind, the design defers its frees. The trials then
             // show that the number is bounded, but they give no limit that is sure to hold for every kernel path.
-            boolean defersFrees = freeing.stream()
+            boolean defersFrees = freeingTrials.stream()
                     .anyMatch(
                             trial -> trial.leftAfterEachRound(place).distinct().count() > 1);
             if (trialsByUse.containsKey(Use.REUSED) || defersFrees) {
                 unjudged.add(place.field());
                 return;
             }
-            if (freeing.isEmpty()) {
+            if (freeingTrials.isEmpty()) {
                 // The place does not grow with swap, so it needs no limit.
                 return;
             }
@@ -220,25 +243,29 @@ final class LeakRule {
 
         List<LeakTrial> trials =
                 trialsByUse.values().stream().flatMap(List::stream).toList();
+        // The objects that exist before any page is swapped out are always allowed.
         int atBoot = trials.get(0).boot().at(place);
         int allowed;
         if (leaks) {
-            // The leak may leave a few objects behind even in the trials that free their objects. A real pool would
-            // show in all of these trials, so the smallest count is the size of the pool.
-            allowed = freeing.stream()
+            // The place leaks in some trials, but it may also have a legitimate pool. A pool leaves its objects behind
+            // in every trial that frees, whereas a leak adds objects only in some. So allow the smallest number that
+            // any freeing trial has left behind.
+            allowed = freeingTrials.stream()
                     .mapToInt(trial ->
                             Math.max(atBoot, trial.oldSlots().released().at(place)))
                     .min()
                     .orElse(atBoot);
             leaking.add(place.field());
         } else {
+            // Nothing leaks, so allow the largest number that any round has left behind.
             allowed = trials.stream()
                     .flatMapToInt(trial -> trial.leftAfterEachRound(place))
                     .reduce(atBoot, Math::max);
         }
-        boolean whileResident = freeing.stream().anyMatch(trial -> trial.keepsObjectWhileResident(place));
+        boolean keptWhileResident = freeingTrials.stream().anyMatch(trial -> trial.keepsObjectWhileResident(place));
+        // groupByUse has kept a trial with busy locks only if that trial leaks.
         boolean leaksWhenBusy = trials.stream().anyMatch(LeakTrial::hasBusyLocks);
-        limits.put(place, new Limit(allowed, whileResident, leaksWhenBusy));
+        limits.put(place, new Limit(allowed, keptWhileResident, leaksWhenBusy));
         judged.add(place.field());
         if (allowed > atBoot) {
             // A leak of up to this many objects would go unnoticed.
@@ -253,7 +280,7 @@ final class LeakRule {
      * @param trylockHasFailed whether a trylock of the design has failed in this run
      */
     void check(Object design, Kernel kernel, boolean trylockHasFailed, Consumer<String> report) {
-        if (judged.isEmpty() || kernel.tagAccess().anyNonPresent()) {
+        if (judged.isEmpty() || mayNeedSavedTags(kernel)) {
             return;
         }
         // The limits were learnt with one process and one swap device. A design may have a pool for each combination of
@@ -270,6 +297,7 @@ final class LeakRule {
                 }
             });
             if (!exceeded.isEmpty()) {
+                // Name the leaked entries, as in "saved[3], saved[7]".
                 report.accept(FieldPaths.entriesAt(design, field, exceeded));
             }
         }
@@ -277,11 +305,11 @@ final class LeakRule {
 
     /**
      * Returns the fields with unexplained objects. These objects remain after all pages are gone, and lie at a place
-     * that no trial has used. The trials skip some kernel paths, for example for large folios. So they cannot tell
-     * whether the objects are leaked or will be reused.
+     * that no trial has used. Such places exist because the trials skip some kernel paths, for example the paths for
+     * large folios. It is then unknown whether the objects are leaked or will be reused.
      */
     List<Field> leftOver(Object design, Kernel kernel) {
-        if (kernel.tagAccess().anyNonPresent() || kernel.tagAccess().anyResident()) {
+        if (mayNeedSavedTags(kernel) || kernel.tagAccess().anyResident()) {
             return List.of();
         }
         return containers.stream()
@@ -303,7 +331,7 @@ final class LeakRule {
         return unjudged;
     }
 
-    /** The fields that have leaked in a workload. */
+    /** The fields that have leaked in a trial. */
     Set<Field> leaking() {
         return leaking;
     }

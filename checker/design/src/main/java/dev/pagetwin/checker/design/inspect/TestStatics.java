@@ -26,20 +26,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Detects that a JUnit test has set a static field of its design, and refuses the design then. A design is the
- * implementation under test. pagetwin loads the design's classes a second time, and there the field has its default
- * value again. The test would thus silently check the wrong configuration. Thread-safe.
+ * implementation under test. pagetwin loads the design's classes a second time in order to instrument them, and in the
+ * reloaded class the field has its default value again. The test would thus silently check the wrong configuration.
+ * Thread-safe.
  *
  * <p>Each static field exists in three copies, in three class loaders:
  *
  * <ul>
  *   <li>the test's copy, which is being checked;
  *   <li>a fresh copy, which has the value that the class's initialiser gives it;
- *   <li>the inspected copy, in which the design has run. It differs from the fresh copy if the design fills the field
- *       itself, as with a table that is built on first use.
+ *   <li>the inspected copy, in which pagetwin has run the design on some workloads. It differs from the fresh copy if
+ *       the design fills the field itself, as with a table that is built on first use.
  * </ul>
  *
- * <p>The test's copy counts as unset if it equals the fresh or the inspected copy, as far as {@link PortableHash} can
- * tell.
+ * <p>The test's copy counts as unset if it equals the fresh or the inspected copy. Objects from different class loaders
+ * are never {@code equals}, so the copies are compared by a hash of their contents ({@link PortableHash}).
  */
 public final class TestStatics {
     /** For a design that no test has loaded before. */
@@ -55,6 +56,7 @@ public final class TestStatics {
     /**
      * Learns the defaults of the fields that a design may read.
      *
+     * @param code the result of searching the design's bytecode for reads of static fields
      * @param test the loader of the classes that the test sees
      * @param fresh a loader of the design in which nothing has run
      * @param inspected the classes in which the design has run
@@ -62,25 +64,29 @@ public final class TestStatics {
      */
     public static TestStatics of(
             StaticReads code, ClassLoader test, ClassLoader fresh, Collection<Class<?>> inspected) {
-        // The fresh copy of each field to check, and whether the design reads it only through computeIfAbsent.
+        // 1. Collect the fresh copy of each field that the design's code reads. A field is a cache if every read of it
+        // goes on to call computeIfAbsent.
         Map<Field, Boolean> isCacheByField = new TreeMap<>(Comparator.comparing(Field::toString));
         for (StaticReads.Read read : code.reads()) {
-            fields(read.className(), fresh).stream()
+            staticFieldsOf(read.className(), fresh).stream()
                     .filter(field -> field.getName().equals(read.field()))
                     .forEach(field -> isCacheByField.merge(field, read.asCache(), Boolean::logicalAnd));
         }
+        // 2. For the classes whose bytecode was not searched, add every field that could be a setting.
         for (String className : unsearchedClasses(code, inspected)) {
-            fields(className, fresh).stream()
+            staticFieldsOf(className, fresh).stream()
                     .filter(TestStatics::mayBeSetting)
-                    .forEach(field -> isCacheByField.put(field, false));
+                    .forEach(field -> isCacheByField.put(field, /* isCache= */ false));
         }
+        // 3. Decide for each field which values of the test's copy count as unset.
         Map<Field, Predicate<@Nullable Object>> isUnsetByField = new LinkedHashMap<>();
         isCacheByField.forEach((field, isCache) -> {
             refuseReplaceableLambda(field);
             Field inspectedCopy = findInspectedCopy(field, inspected);
             boolean designHasLoadedClass = !inspectedCopy.equals(field);
             boolean isUsedCache = isCache && designHasLoadedClass;
-            isUnsetByField.put(copyIn(test, field), unsetValues(read(field), read(inspectedCopy), isUsedCache));
+            Field testCopy = copyIn(test, field);
+            isUnsetByField.put(testCopy, unsetValues(read(field), read(inspectedCopy), isUsedCache));
         });
         return new TestStatics(isUnsetByField);
     }
@@ -117,6 +123,8 @@ public final class TestStatics {
      */
     private static Predicate<@Nullable Object> unsetValues(
             @Nullable Object initial, @Nullable Object used, boolean isCache) {
+        // A cache starts empty, and the test may have filled its copy simply by running the design. The two caches may
+        // thus have different keys, so compare them entry by entry.
         if (isCache && initial instanceof Map<?, ?> map && map.isEmpty() && used != null) {
             Map<Long, Long> computed = entryHashes(used);
             return value -> value != null && agreesOnCommonKeys(entryHashes(value), computed);
@@ -126,12 +134,12 @@ public final class TestStatics {
     }
 
     /**
-     * Compares the test's cache with the cache that the design has filled, on the keys that are in both. Keys that only
-     * the test's cache has do not matter. If the design ever looked up such a key, it would add an entry to its own
-     * cache, and {@link StaticState} refuses that change.
+     * Compares the test's cache with the cache that the design has filled, on the keys that are in both. A key that
+     * only the test's cache has can be ignored. If the design looked up that key later, it would add an entry to its
+     * own cache. {@link StaticState} would then refuse the design, because a static field has changed.
      */
-    private static boolean agreesOnCommonKeys(Map<Long, Long> ofTest, Map<Long, Long> computed) {
-        for (Map.Entry<Long, Long> entry : ofTest.entrySet()) {
+    private static boolean agreesOnCommonKeys(Map<Long, Long> testCache, Map<Long, Long> computed) {
+        for (Map.Entry<Long, Long> entry : testCache.entrySet()) {
             Long computedValue = computed.get(entry.getKey());
             if (computedValue != null && !computedValue.equals(entry.getValue())) {
                 return false;
@@ -149,15 +157,18 @@ public final class TestStatics {
 
     /**
      * The classes that the design uses, but whose code was not searched for reads of static fields: libraries, and
-     * classes that it loads by name. A class in which the design is nested, often the test itself, is left out, since
-     * it is loaded but does not run.
+     * classes that it loads by name. The design may be a nested class, often of the test class. The enclosing class is
+     * left out, since the JVM loads it but none of its code runs.
      */
     private static Set<String> unsearchedClasses(StaticReads code, Collection<Class<?>> inspected) {
         Set<String> names = new TreeSet<>(code.calledClasses());
 
         inspected.forEach(type -> names.add(type.getName()));
-        names.removeIf(
-                name -> code.ownClasses().stream().anyMatch(own -> own.equals(name) || own.startsWith(name + "$")));
+        for (String searched : code.ownClasses()) {
+            names.remove(searched);
+            // Also remove the enclosing classes. A nested class is named Outer$Nested.
+            names.removeIf(name -> searched.startsWith(name + "$"));
+        }
         return names;
     }
 
@@ -168,12 +179,16 @@ public final class TestStatics {
     private static boolean mayBeSetting(Field field) {
         boolean isCache = read(field) instanceof WeakHashMap;
         boolean isAddedByTool = field.getName().contains("$");
-        return !isAddedByTool && !(isFinal(field) && (isCache || holdsOnlyConstants(field)));
+        if (isAddedByTool) {
+            return false;
+        }
+        boolean isConstantOrCache = isFinal(field) && (isCache || holdsOnlyConstants(field));
+        return !isConstantOrCache;
     }
 
     /**
-     * Whether everything below the field is immutable. No test can change such a value, though it may differ between
-     * two loads, as a random salt does.
+     * Whether every object that is reachable from the field is immutable. No test can change such a value, though it
+     * may differ between two loads, as a random salt does.
      */
     private static boolean holdsOnlyConstants(Field field) {
         List<Object> parts = new ArrayList<>();
@@ -181,6 +196,9 @@ public final class TestStatics {
         return parts.stream().allMatch(part -> isImmutable(part.getClass()));
     }
 
+    /**
+     * Whether the class is {@code String}, a boxed primitive, or a class outside the JDK whose fields are all final.
+     */
     private static boolean isImmutable(Class<?> type) {
         if (ObjectGraph.isJdk(type)) {
             return type == String.class || Util.isWrapperClass(type);
@@ -193,32 +211,38 @@ public final class TestStatics {
     }
 
     /** The static fields of a reloaded class, including its inherited fields. */
-    private static List<Field> fields(String className, ClassLoader fresh) {
+    private static List<Field> staticFieldsOf(String className, ClassLoader fresh) {
         try {
-            return fields(Class.forName(className, /* initialize= */ false, fresh), fresh);
+            return collectStaticFields(Class.forName(className, /* initialize= */ false, fresh), fresh);
         } catch (ClassNotFoundException | LinkageError | AssertionError | Unsupported e) {
             // The design meets the same error if it ever uses the class, so it never reads these fields.
             return List.of();
         } finally {
+            // A static initialiser may have used up the budget of work with which endless loops are detected.
             HangDetector.begin();
         }
     }
 
-    private static List<Field> fields(@Nullable Class<?> type, ClassLoader fresh) throws ClassNotFoundException {
-        if (type == null || !(Thrown.isForeign(type) || ObjectGraph.isLibrary(type))) {
+    /**
+     * Initialises a class, and returns the static fields of the class and of its supertypes. Only classes of the user
+     * and of the user's libraries count, since the classes of the JDK and of pagetwin are not reloaded.
+     */
+    private static List<Field> collectStaticFields(@Nullable Class<?> type, ClassLoader fresh) throws ClassNotFoundException {
+        if (type == null || !(isUserClass(type) || ObjectGraph.isLibrary(type))) {
             return List.of();
         }
+        // The static initialiser gets a new budget of work, so that an endless loop in it is detected.
         HangDetector.begin();
         List<Field> fields =
                 new ArrayList<>(StaticState.fields(Class.forName(type.getName(), /* initialize= */ true, fresh)));
-        fields.addAll(fields(type.getSuperclass(), fresh));
+        fields.addAll(collectStaticFields(type.getSuperclass(), fresh));
         for (Class<?> implemented : type.getInterfaces()) {
-            fields.addAll(fields(implemented, fresh));
+            fields.addAll(collectStaticFields(implemented, fresh));
         }
         return fields;
     }
 
-    /** The same field in the class of the same name that another loader has. */
+    /** Returns the copy of a field in another class loader. */
     private static Field copyIn(@Nullable ClassLoader loader, Field field) {
         try {
             Field copy = Class.forName(field.getDeclaringClass().getName(), /* initialize= */ true, loader)
@@ -231,10 +255,12 @@ public final class TestStatics {
     }
 
     /**
-     * Refuses a field in the user's code if a test could replace a lambda in it or below it, for example in a mutable
-     * list. Two lambdas from one class have the same hash, so no comparison would show the replacement.
+     * Refuses a static field of the user's code if it leads to a lambda that a test could replace. {@link PortableHash}
+     * cannot tell two lambdas of the same class apart, so no comparison would show the replacement.
      */
     private static void refuseReplaceableLambda(Field field) {
+        // Collect the values that a test could replace: the field's own value unless the field is final, the contents
+        // of mutable containers, and the values of non-final fields in the user's objects.
         List<@Nullable Object> replaceable = new ArrayList<>();
         if (!isFinal(field)) {
             replaceable.add(read(field));
@@ -247,7 +273,7 @@ public final class TestStatics {
                         replaceable.add(child);
                     }
                 });
-            } else if (Thrown.isForeign(object.getClass())) {
+            } else if (isUserClass(object.getClass())) {
                 ObjectGraph.fields(object.getClass()).stream()
                         .filter(part -> !isFinal(part))
                         .forEach(part -> replaceable.add(ObjectGraph.read(part, object)));
@@ -256,7 +282,7 @@ public final class TestStatics {
         // The class of a lambda is a hidden class.
         boolean hasLambda = replaceable.stream()
                 .anyMatch(value -> value != null && value.getClass().isHidden());
-        if (Thrown.isForeign(field.getDeclaringClass()) && hasLambda) {
+        if (isUserClass(field.getDeclaringClass()) && hasLambda) {
             throw refusal(
                     field,
                     "the test may have replaced this static lambda, which is not in a final field or an immutable collection");
@@ -269,7 +295,13 @@ public final class TestStatics {
                 || object instanceof Object[]
                 || object instanceof AtomicReference
                 || object instanceof ThreadLocal;
+        // List.of() and the immutable collections of libraries are recognised by the name of their class.
         return isContainer && !object.getClass().getName().contains("Immutable");
+    }
+
+    /** Whether the class belongs to the user's design, and not to a library, pagetwin or the JDK. */
+    private static boolean isUserClass(Class<?> type) {
+        return Thrown.isForeign(type);
     }
 
     private static boolean isFinal(Field field) {

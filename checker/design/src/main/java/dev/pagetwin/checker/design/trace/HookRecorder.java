@@ -17,6 +17,7 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,19 +31,25 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Records the calls between one kernel and its design (the implementation under test), for the trace of a failure. Only
- * the replay of a failure boots with a recorder, so recording does not slow a search down.
+ * Records the calls between one kernel and its design (the implementation under test), so that the report of a failure
+ * can show them. A failure is replayed once it is found, and only that replay uses a recorder. So recording does not
+ * slow a search down.
  *
- * <p>There are three kinds of call:
+ * <p>There are three hookInterfaces of call:
  *
  * <ul>
- *   <li>A hook is a method of the design that the kernel calls during a step.
- *   <li>A service is a method of the kernel that a hook calls, through the environment object that it got in
- *       {@code attach}. Services are recorded as children of their hook.
+ *   <li>A hook is a method of the design that the kernel calls during a step, which is one atomic kernel operation.
+ *   <li>A service is a method of the kernel that a hook calls, through the <em>environment</em>. That is the object
+ *       that the kernel passes to the design's {@code attach} method at boot. Services are recorded as children of
+ *       their hook.
  *   <li>A query is a hook that the checker calls outside the step, to read the design's state.
  * </ul>
  *
- * <p>{@link #wrap} puts one dynamic proxy in front of the design, and another in front of its environment.
+ * <p>{@link #wrap} puts one dynamic proxy in front of the design, and another in front of its environment. Each proxy
+ * sees a call as an {@link Invocation}. {@code call.on(target)} makes the real call, and returns its
+ * {@code Completion}: the result or the exception.
+ *
+ * <p>For each step, the checker calls {@link #start}, {@link #stepBegins}, {@link #stepEnds} and {@link #stop}.
  */
 public final class HookRecorder implements CallTracer {
     /** The most service calls that are recorded for one hook. A hook in an endless loop may make a million. */
@@ -51,33 +58,44 @@ public final class HookRecorder implements CallTracer {
     /** The index of the argument {@code expected} of {@link PageTableEnv#compareAndExchange}. */
     private static final int EXPECTED_PTE = 2;
 
+    /** The names of the hooks that are recorded as queries. */
     private static final Set<String> QUERIES = Set.of("get", "expectedTags", "expectedFileTags");
 
     /** The hooks and services that only return constants, and are not recorded. */
     private static final Set<String> SETTINGS = Set.of("savesAtUnmap", "scrubs", "geometry", "contPtes");
 
-    private final CallText text;
+    /** Formats a call, and lists the objects that the call concerns (its operands). */
+    private final CallText formatter;
     private final Function<HookRecorder, Kernel> booter;
+    /** Caches the source location at which the design implements each hook. */
     private final Map<Method, CodePlace> hookPlaces = new HashMap<>();
+    /** The hook calls of the current step. */
     private final List<TracedCall> hooks = new ArrayList<>();
+    /** The queries since the step began, without repeats. */
     private final Set<TracedCall> queries = new LinkedHashSet<>();
 
     /** The services that the running hook has called. */
     private List<TracedCall> services = new ArrayList<>();
 
-    /** Counts the hardware events of the step so far, so that a report can show calls and events in their order. */
+    /**
+     * Gives the number of hardware events that the step has logged so far. Each call is stored with this number, so
+     * that a report can interleave the calls and the events.
+     */
     private IntSupplier loggedEvents = () -> 0;
 
     /** The number of the running hook's service calls beyond {@link #MAX_SERVICES}. */
-    private int unrecorded;
+    private int unrecordedServices;
 
-    /** How much to record. At {@code CALLS}, changed fields and the lines of service calls are left out. */
+    /**
+     * How much to record. {@code CALLS} records only the calls. The higher levels add the fields that a hook has
+     * changed and the source line of each service call. {@code QUERIES} also records the queries.
+     */
     private Level level = Level.NOTHING;
     private boolean inStep;
     private boolean inHook;
 
     /** Whether a page table service is running. During such a service, a simulated other CPU can call hooks too. */
-    private boolean inService;
+    private boolean inPageTableService;
 
     /**
      * A recorder for a kernel of this size.
@@ -85,7 +103,7 @@ public final class HookRecorder implements CallTracer {
      * @param booter boots the kernel, with hooks that the given recorder has {@linkplain #wrap wrapped}
      */
     public HookRecorder(Bounds bounds, Function<HookRecorder, Kernel> booter) {
-        this.text = new CallText(bounds);
+        this.formatter = new CallText(bounds);
         this.booter = booter;
     }
 
@@ -124,31 +142,38 @@ public final class HookRecorder implements CallTracer {
         inStep = false;
     }
 
+    /** Records that the MMU has updated the flags of a PTE by itself. */
     @Override
     public void hardwareMarks(MmId mm, Va va, boolean dirty) {
         if (level != Level.NOTHING) {
-            (inHook ? services : hooks).add(TracedCall.ofHardwareUpdate(mm, va, dirty));
+            currentCalls().add(TracedCall.ofHardwareUpdate(mm, va, dirty));
         }
     }
 
+    /** Records that a trylock fails because a simulated other CPU holds the lock with this name. */
     @Override
     public void lockIsBusy(Supplier<String> lock) {
         if (level != Level.NOTHING) {
             String name = lock.get();
-            (inHook ? services : hooks).add(TracedCall.ofOtherCpu("holds " + name, ObjectSymbols.in(name)));
+            currentCalls().add(TracedCall.ofOtherCpu("holds " + name, ObjectSymbols.in(name)));
         }
     }
 
+    /** The list for an event that happens now. During a hook, the event is shown among that hook's services. */
+    private List<TracedCall> currentCalls() {
+        return inHook ? services : hooks;
+    }
+
     /**
-     * Returns the hooks that the kernel must call in place of the design's.
+     * Returns a proxy that records calls and passes them on to the design. The kernel must call this proxy.
      *
-     * @param attached gets each service object that the design receives
+     * @param attached gets the proxy of each environment that the design receives
      */
     public DesignHooks wrap(DesignHooks design, Consumer<Object> attached) {
-        Class<?>[] kinds = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
+        Class<?>[] hookInterfaces = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
                 .filter(kind -> kind.isInstance(design))
                 .toArray(Class<?>[]::new);
-        return (DesignHooks) Invocation.proxy(kinds, call -> {
+        return (DesignHooks) Invocation.proxy(hookInterfaces, call -> {
             // In attach, the design gets a recording proxy in place of the kernel's environment.
             Object env = call.name().equals("attach") ? call.arguments()[0] : null;
             if (env != null) {
@@ -161,8 +186,12 @@ public final class HookRecorder implements CallTracer {
         });
     }
 
+    /**
+     * Whether to record a call of a hook. A hook that the design calls from within another hook is not recorded. But a
+     * hook that starts during a page table service belongs to another CPU, and is recorded.
+     */
     private boolean isRecorded(Invocation hook) {
-        boolean isCalledByDesign = inHook && !inService;
+        boolean isCalledByDesign = inHook && !inPageTableService;
         if (level == Level.NOTHING || isCalledByDesign || SETTINGS.contains(hook.name())) {
             return false;
         }
@@ -178,32 +207,33 @@ public final class HookRecorder implements CallTracer {
         boolean recordsFieldChanges = inStep && level != Level.CALLS;
         FieldValues before = recordsFieldChanges ? FieldValues.of(design) : null;
         services = new ArrayList<>();
-        unrecorded = 0;
+        unrecordedServices = 0;
         inHook = true;
         Invocation.Completion completion = call.on(design);
         inHook = false;
         List<FieldChange> changes =
                 before == null ? List.of() : FieldValues.of(design).changesSince(before);
-        (inStep ? hooks : queries)
-                .add(new TracedCall(
+        // A hook that is called outside a step is a query.
+        Collection<TracedCall> destination = inStep ? hooks : queries;
+        destination.add(new TracedCall(
                         call.name(),
-                        text.of(call, completion),
-                        text.operands(call, completion),
+                        formatter.of(call, completion),
+                        formatter.operands(call, completion),
                         place.text(),
                         place.byUser(),
                         completion.threw(),
                         /* lostRace= */ false,
                         List.copyOf(services),
-                        unrecorded,
+                        unrecordedServices,
                         changes,
-                        inStep ? loggedEvents.getAsInt() : 0));
+                        eventsSoFar()));
         return completion;
     }
 
     /**
      * Calls a hook that the design leaves to the interface's default. Some default methods, such as
-     * {@code getAndClearAll}, call other hooks. Only those other hooks are then recorded. Otherwise the hook is
-     * recorded as not implemented.
+     * {@code getAndClearAll}, call other hooks. Only those other hooks are then recorded. A default method that calls
+     * no other hook is recorded as not implemented.
      */
     private Invocation.Completion callDefault(Invocation call) {
         int hooksBefore = hooks.size();
@@ -223,11 +253,13 @@ public final class HookRecorder implements CallTracer {
         List<TracedCall> servicesOfCaller = services;
         boolean calledByHook = inHook;
         int hooksBefore = hooks.size();
-        inService = env instanceof PageTableEnv;
+        inPageTableService = env instanceof PageTableEnv;
         Invocation.Completion completion = call.on(env);
-        inService = false;
+        inPageTableService = false;
         inHook = calledByHook;
         services = servicesOfCaller;
+        // If the other CPU has run hooks, they were recorded before the current hook, which has not returned yet. Mark
+        // the point at which they really ran.
         if (hooks.size() > hooksBefore) {
             services.add(TracedCall.ofOtherCpu("here runs what is shown above this hook", Set.of()));
         }
@@ -235,14 +267,17 @@ public final class HookRecorder implements CallTracer {
             return completion;
         }
         if (services.size() < MAX_SERVICES) {
-            services.add(leafCall(
-                    call,
-                    completion,
-                    level == Level.CALLS ? CodePlace.UNKNOWN : CodePlace.ofCaller(design.getClass())));
+            CodePlace callSite = level == Level.CALLS ? CodePlace.UNKNOWN : CodePlace.ofCaller(design.getClass());
+            services.add(leafCall(call, completion, callSite));
         } else {
-            unrecorded++;
+            unrecordedServices++;
         }
         return completion;
+    }
+
+    /** The number of hardware events in the running step so far; 0 outside a step. */
+    private int eventsSoFar() {
+        return inStep ? loggedEvents.getAsInt() : 0;
     }
 
     /** The record of a call that has neither services nor changed fields. */
@@ -252,8 +287,8 @@ public final class HookRecorder implements CallTracer {
                 && !Objects.equals(call.arguments()[EXPECTED_PTE], completion.result());
         return new TracedCall(
                 call.name(),
-                text.of(call, completion),
-                text.operands(call, completion),
+                formatter.of(call, completion),
+                formatter.operands(call, completion),
                 place.text(),
                 place.byUser(),
                 completion.threw(),
@@ -261,6 +296,6 @@ public final class HookRecorder implements CallTracer {
                 /* services= */ List.of(),
                 /* unrecorded= */ 0,
                 /* changes= */ List.of(),
-                inStep ? loggedEvents.getAsInt() : 0);
+                eventsSoFar());
     }
 }
