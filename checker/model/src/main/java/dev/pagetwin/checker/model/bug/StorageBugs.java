@@ -24,14 +24,15 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Bugs in reserving and releasing dynamic tag storage. A <i>block</i> of tag storage holds the tags of several pages,
- * and may hold data while none of them is tagged. A page must <i>reserve</i>, or <i>claim</i>, its block before it uses
- * tags. Until then its PTE is <i>waiting</i>: PROT_NONE, so that an access faults.
+ * Bugs in reserving and releasing dynamic tag storage. A <i>block</i> of tag storage is memory that holds the tags of
+ * several other pages. While none of those pages is tagged, the block's own frames may be allocated for ordinary data.
+ * The <i>users</i> of a block are the pages that have reserved it. A page must <i>reserve</i>, or <i>claim</i>, its
+ * block before it uses tags. Until then its PTE is <i>waiting</i>: PROT_NONE, so that an access faults.
  *
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
  * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
- * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
- * {@link Row}.
+ * from the specification. {@code from} says where the idea for the bug comes from. {@code in} gives the faulty code: a
+ * subclass that replaces one part of {@code k}, the simulated kernel. See {@link Row}.
  */
 final class StorageBugs {
     private StorageBugs() {}
@@ -43,6 +44,8 @@ final class StorageBugs {
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected boolean releases(@PfnNo int head, int pages) {
+                            // The correct code also releases the storage of a page that has reserved it but has no tags
+                            // yet.
                             return frames.tagged(head);
                         }
                     }),
@@ -53,6 +56,7 @@ final class StorageBugs {
                         @Override
                         public void tryReserve(@PfnNo int head) {
                             super.tryReserve(head);
+                            // Mark the folio as reserved, whether or not the attempt has succeeded.
                             setReserved(head, frames.pages(head));
                         }
                     }),
@@ -86,6 +90,7 @@ final class StorageBugs {
                         @Override
                         protected void alloc(@PfnNo int pfn, int order) {
                             super.alloc(pfn, order);
+                            // The block may still hold another page's data, which these zeroes overwrite.
                             k.frames.zeroTags(pfn);
                         }
                     }),
@@ -113,6 +118,7 @@ final class StorageBugs {
                     .in(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean hasTagStorage(@PfnNo int pfn) {
+                            // A frame that is itself part of a block has no storage for tags of its own.
                             return super.hasTagStorage(pfn) || k.storage.isStorage(pfn);
                         }
                     }),
@@ -130,6 +136,7 @@ final class StorageBugs {
                     .in(Mapping.class, k -> new Mapping(k) {
                         @Override
                         protected long waiting(long pte) {
+                            // The correct code returns the PROT_NONE form of the PTE.
                             return pte;
                         }
                     }),
@@ -141,6 +148,7 @@ final class StorageBugs {
                     .in(Mapping.class, k -> new Mapping(k) {
                         @Override
                         protected long waiting(long pte) {
+                            // Build the same PTE without the tagged attribute, and then make that PTE wait.
                             return PteCodec.waiting(PteCodec.present(
                                     PteCodec.pfn(pte), PteCodec.prot(pte), /* tagged= */ false, PteCodec.isDirty(pte)));
                         }
@@ -150,6 +158,7 @@ final class StorageBugs {
                     .in(Mprotect.class, k -> new Mprotect(k) {
                         @Override
                         protected byte changed(byte vma, Prot prot, boolean mte) {
+                            // The correct code keeps VM_MTE once it is set.
                             return VmaFlags.changed(vma, prot, mte);
                         }
                     }),
@@ -178,6 +187,7 @@ final class StorageBugs {
                     .in(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected boolean followsWrite(long pte) {
+                            // This decides whether ptrace may write through the PTE. A waiting PTE must be refused.
                             return PteCodec.isWaiting(pte) || super.followsWrite(pte);
                         }
                     }),
@@ -205,6 +215,7 @@ final class StorageBugs {
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public boolean unavailableForData(@PfnNo int frame, boolean anyTaggedVma) {
+                            // The correct code also refuses a block whose reservation is still in progress.
                             return isStorage(frame) && users(blockAround(frame)) > 0;
                         }
                     }),
@@ -213,6 +224,7 @@ final class StorageBugs {
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public boolean empty(@PfnNo int block) {
+                            // The correct code tests that no frame of the block holds data.
                             return true;
                         }
                     }),
@@ -243,7 +255,8 @@ final class StorageBugs {
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {
-                            // Test whether the pages of this folio are the last users of its blocks.
+                            // visit() tests each block of this folio. "leaving" is the number of the folio's pages that
+                            // use the block. The correct code cleans the lines even if other users remain.
                             boolean lastUser = visit(
                                     frames.head(pfn), frames.pages(pfn), (block, leaving) -> users(block) == leaving);
                             if (lastUser) {
@@ -257,6 +270,9 @@ final class StorageBugs {
                         @Override
                         public long getAndClear(int mm, @VpnNo int va) {
                             long pte = word(mm, va);
+                            // The correct code first unfolds the PTE's contpte block. word(), exchange() and write()
+                            // access a single PTE and leave its block folded. The bug uses them when an mprotect
+                            // (PROTECTING) is about to make the PTE wait.
                             boolean willWait = k.calls.is(mm, CallKind.PROTECTING)
                                     && VmaFlags.mte(k.mms.vma(mm, va))
                                     && !k.storage.hasStorage(PteCodec.pfn(pte));

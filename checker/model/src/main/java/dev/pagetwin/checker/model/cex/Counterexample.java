@@ -24,16 +24,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * checks that every field fits the format, so printing and parsing give the same record back.
  *
  * <p>The first difference is the <em>divergence</em>. It is often internal, such as a wrong count. The optional
- * {@link End} adds the steps after which a program would notice it.
+ * {@link End} adds the further steps after which a program would notice it, and the {@link Harm}, such as lost tags,
+ * that the program would see.
  *
  * @param id the file name without its extension, in kebab case
  * @param title a one-sentence description of the bug
  * @param design the design under test
- * @param bug the seeded bug, or null if the unmodified design fails
+ * @param bug the id of the seeded bug, a bug that was planted in the design to test the checker; null if the unmodified
+ *     design fails
  * @param preset the named configuration that the bounds came from; informational
  * @param bounds the size of the model
- * @param compare the comparison mode
- * @param minimal the number of steps, and how far they are known to be minimal
+ * @param compare what is compared after each step: the whole state, or only the results
+ * @param minimal the number of steps, and what is known about whether a shorter counterexample exists
  * @param source the search that found it
  * @param description the description, by line; the first line must not be blank, and long lines are rewrapped
  * @param steps the steps, with the specification's results
@@ -78,11 +80,12 @@ public record Counterexample(
         }
 
         /**
-         * Returns the harm that the failing step itself does. If it does none, returns the harm that could follow from
-         * the wrong state. Returns null if no such risk is known either.
+         * Returns an end without further steps. Its harm is what the failing step itself does. If that step does no
+         * harm yet, the end names the harm that could follow from the wrong state. Returns null if no such risk is
+         * known either.
          */
         public static @Nullable End of(Counterexample cex, Design design) {
-            End immediate = of(cex, design, List.of());
+            End immediate = of(cex, design, /* ops= */ List.of());
             if (immediate != null) {
                 return immediate;
             }
@@ -92,20 +95,25 @@ public record Counterexample(
 
         /** Runs {@code ops} after the counterexample, up to the first user-visible effect; null if there is none. */
         public static @Nullable End of(Counterexample cex, Design design, List<Op> ops) {
-            ImpactRun after = ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
-            if (after == null) {
+            // An ImpactRun replays the counterexample, and can then go on past the divergence. It is null, and its
+            // step() returns null, if the run has become inconclusive, so that no harm can be determined.
+            ImpactRun run = ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
+            if (run == null) {
                 return null;
             }
             List<Step> taken = new ArrayList<>();
             for (Op op : ops) {
-                boolean harmHasShown = after.harm() != null;
-                Result result = harmHasShown ? null : after.step(op);
+                boolean harmHasShown = run.harm() != null;
+                if (harmHasShown) {
+                    break;
+                }
+                Result result = run.step(op);
                 if (result == null) {
                     break;
                 }
                 taken.add(new Step(op, result));
             }
-            Harm harm = after.harm();
+            Harm harm = run.harm();
             return harm == null ? null : new End(taken, harm);
         }
     }
@@ -115,13 +123,17 @@ public record Counterexample(
      *     step
      */
     public Counterexample {
+        // Texts has the format's rules. Texts.VALUE and Texts.DESCRIPTION are the maximum lengths of a field's value
+        // and of a line of the description. Texts.STEPS is the maximum number of steps.
         requireValid("id", id, Texts.isName(id));
         requireValid("title", title, Texts.isText(title, Texts.VALUE));
         requireValid("design", design, Texts.isDesign(design));
+        // A file says "none" if it has no seeded bug, so no bug may have that name.
         requireValid("bug", String.valueOf(bug), bug == null || (Texts.isName(bug) && !bug.equals("none")));
         requireValid("preset", preset, Texts.isPreset(preset));
         requireValid("source", source, Texts.isText(source, Texts.VALUE));
         requireValid("why", why, why.isEmpty() || Texts.isText(why, Texts.VALUE));
+        // Rewrap the overlong lines.
         description = Texts.description(List.copyOf(description));
         requireValid(
                 "description", "", !description.isEmpty() && !description.get(0).isBlank());
@@ -134,13 +146,15 @@ public record Counterexample(
             requireValid("harm", end.harm().words(), Texts.isText(end.harm().words(), Texts.DESCRIPTION));
             requireValid("steps", end.steps().toString(), StepReader.reads(bounds, end.steps()));
         }
+        // Sanitise and shorten the divergence's text, so that it fits the format.
         divergence = Texts.clean(divergence);
         requireValid("step", "step " + divergence.step(), divergence.step() == steps.size());
+        // The field "breaks" lists the names of the violated properties, such as NoLostTags.
         String breaks = String.join(", ", divergence.broken());
-        requireValid("breaks", breaks, breaks.length() <= Texts.VALUE && areProperties(divergence.broken()));
+        requireValid("breaks", breaks, breaks.length() <= Texts.VALUE && areDistinctPropertyNames(divergence.broken()));
     }
 
-    private static boolean areProperties(List<String> names) {
+    private static boolean areDistinctPropertyNames(List<String> names) {
         return names.stream().allMatch(Texts::isProperty)
                 && names.stream().distinct().count() == names.size();
     }
@@ -189,9 +203,11 @@ public record Counterexample(
 
     /** Whether the counterexample still has its generated title, which only repeats the failure. */
     public boolean isUntitled() {
+        // A generated title is the divergence's summary, which starts with the kind of failure and " at step ".
         return title.startsWith(divergence.failure().verdict() + " at step ");
     }
 
+    /** The generated title: the summary of the divergence, cut to the maximum length of a field. */
     private static String title(Divergence divergence) {
         String summary = divergence.summary();
         return summary.length() <= Texts.VALUE
@@ -233,8 +249,11 @@ public record Counterexample(
                 compare.name(),
                 ops().stream().map(OpText::of).collect(Collectors.joining("\n")));
         Op failing = steps.get(steps.size() - 1).op();
-        String end = "-" + Texts.kebab(Ops.kindOf(failing).name(), Texts.NAME / 2) + "-" + digest.substring(0, 8);
-        return named(Texts.kebab(design, Texts.NAME - end.length()) + end, title);
+        // An id has at most Texts.NAME characters. The operation may take half of them, and the design gets what is
+        // left. kebab() converts a text to kebab case, and cuts it to a length.
+        String operation = Texts.kebab(Ops.kindOf(failing).name(), Texts.NAME / 2);
+        String suffix = "-" + operation + "-" + digest.substring(0, 8);
+        return named(Texts.kebab(design, Texts.NAME - suffix.length()) + suffix, title);
     }
 
     /** All steps, including those after the divergence. */
@@ -278,7 +297,8 @@ public record Counterexample(
     }
 
     /**
-     * A copy with the steps of another run, such as a shrunk run.
+     * A copy with the steps of another run, such as a shrunk run. The copy has no {@link End}, since the old end
+     * belongs to the old steps.
      *
      * @throws IllegalArgumentException if the run did not diverge
      */
@@ -295,6 +315,7 @@ public record Counterexample(
         });
     }
 
+    /** Returns a changed copy. {@code change} edits a mutable {@link Copy}, from which the new record is then made. */
     private Counterexample with(Consumer<Copy> change) {
         Copy copy = new Copy();
         change.accept(copy);
@@ -315,7 +336,7 @@ public record Counterexample(
                 copy.why);
     }
 
-    /** The components that a copy may change. */
+    /** A mutable holder for the components that a copy may change. Each field starts with this record's value. */
     private final class Copy {
         private String id = Counterexample.this.id;
         private String title = Counterexample.this.title;

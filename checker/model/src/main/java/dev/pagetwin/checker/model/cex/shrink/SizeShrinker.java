@@ -23,7 +23,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The first stage of shrinking, for a failing run that is long or has a large machine. The {@link Minimiser}, which
- * edits single steps, is too slow for such runs. The shrunk run also shows how large a machine the bug needs.
+ * edits single steps, is too slow for such runs. The shrunk run also shows how large a machine the bug needs. The
+ * <em>machine</em> is the simulated computer, and its <em>bounds</em> are its sizes. A step has a <em>race</em> if
+ * another CPU acts during that step.
  *
  * <p>{@link #shrink} repeats three things until none helps:
  *
@@ -48,8 +50,8 @@ public final class SizeShrinker {
     private static final long WORK_BUDGET = 80_000_000;
 
     /**
-     * A run counts as clearly smaller once its size (steps times entries) has fallen by a fifth. So the total work
-     * grows only with the logarithm of the size.
+     * A run counts as clearly smaller once its size (steps times entries) has fallen by a fifth. The budget is renewed
+     * only then, so the number of renewals grows only with the logarithm of the size.
      */
     private static final int PROGRESS_ONE_IN = 5;
 
@@ -71,6 +73,7 @@ public final class SizeShrinker {
      */
     private static final int TINY_ENTRIES = 32;
 
+    /** A granule is the part of a page that has one tag. */
     private static final int TINY_GRANULES = 4;
 
     // How finely dropGroups may divide the groups. Finer chunks take more trials.
@@ -78,7 +81,10 @@ public final class SizeShrinker {
     private static final int MORE_CHUNKS = 16;
     private static final int DOWN_TO_SINGLE_GROUPS = Integer.MAX_VALUE;
 
+    /** The implementation under test. */
     private final Design design;
+
+    /** What is compared with the specification after each step. */
     private final Compare compare;
     private final FailureIdentity wantedFailure;
     private final Predicate<Op> allowed;
@@ -127,7 +133,8 @@ public final class SizeShrinker {
             charge(bounds, ops.size(), /* briefSteps= */ 0);
             Run run =
                     Run.of(bounds, design, compare, ops.stream().filter(allowed).toList());
-            // Any other failure is shown to the minimiser as a run that passes.
+            // The minimiser must not drift to another failure. So such a run is returned without its failure (its
+            // "divergence" from the specification), as if it had passed.
             return isWanted(bounds, run) ? run : new Run(run.ops(), run.results(), /* divergence= */ null);
         };
         try {
@@ -136,6 +143,7 @@ public final class SizeShrinker {
                     best.ops(),
                     wantedFailure,
                     trial,
+                    // The minimiser stops at its own limit, or when the work is used up, or at an interrupt.
                     ShrinkBudget.DEFAULT.or(() -> workLeft <= 0 || stop.requested()));
         } catch (NoFailureToShrink e) {
             throw design.notRepeated();
@@ -150,22 +158,26 @@ public final class SizeShrinker {
         return wantedFailure.keeps(run.divergence()) && !design.failsWithoutPatch(bounds, compare, run);
     }
 
-    /** Returns a run with the same failure at its last step. A replay with every check may find the failure earlier. */
+    /**
+     * Returns the smallest run that was found, which has the same failure at its last step. Most steps of a candidate
+     * get only quick checks, so a replay with every check may find the failure at an earlier step.
+     */
     public SizedRun shrink() {
         offer(best.withOnlyTheLastRace());
         List<Op> withoutRaces = best.ops().stream().map(Raced::without).toList();
         offer(new SizedRun(best.bounds(), withoutRaces));
-        // Try the simpler, synchronous swap device only for a large machine, whose device was drawn at random. A small
-        // machine is a named preset, and must keep the device that its name implies.
+        // A synchronous swap device makes a run simpler. Try it only for a large machine, whose device was drawn at
+        // random. A small machine has a name, such as "tiny-swap", and must keep the device that goes with the name.
         if (ModelSize.isLarge(best.bounds())) {
             offer(best.onSynchronousDevice());
         }
-        SizedRun before = null;
+        SizedRun bestBeforePass = null;
         boolean isFirstPass = true;
         // Each accepted edit replaces best by a new object, so the loop ends after a pass without any.
-        while (best != before) {
-            before = best;
-            // Coarse edits come first: trying each page alone can use up the budget without any gain.
+        while (best != bestBeforePass) {
+            bestBeforePass = best;
+            // Coarse edits come first. The fine edits of dropSingleGroups() can use up the budget without any gain, so
+            // they run only if nothing else has helped in this pass.
             tryCoarseEdits();
             if (isFirstPass) {
                 // On a huge machine, the edits above may have spent the budget on a few trials. Renew it, so that the
@@ -174,7 +186,7 @@ public final class SizeShrinker {
                 isFirstPass = false;
             }
             shrinkMachine();
-            if (best == before) {
+            if (best == bestBeforePass) {
                 dropSingleGroups();
             }
         }
@@ -185,12 +197,17 @@ public final class SizeShrinker {
 
     /** Tries the edits that remove much at once: large chunks of steps, many races, or all large folios. */
     private void tryCoarseEdits() {
+        // A round of a stress run lasts until all pages are free again.
         dropGroups(StepGroupings::byRound, MORE_CHUNKS);
+        // The steps on all addresses that get the same tags form one group.
         dropGroups(StepGroupings::byTags, FEW_CHUNKS);
         dropGroups(StepGroupings::byAddress, FEW_CHUNKS);
+        // All steps with the same kind of operation form one group.
         dropGroups(StepGroupings::byKind, DOWN_TO_SINGLE_GROUPS);
+        // Like byAddress, but each new page at an address begins a new group.
         dropGroups(StepGroupings::byPage, MORE_CHUNKS);
         dropRaces();
+        // order() is the order of large folios, and cont() is the number of PTEs in a contpte block, or 0.
         boolean hasLargeFoliosWithoutContpte =
                 best.bounds().order() > 0 && best.bounds().cont() == 0;
         if (hasLargeFoliosWithoutContpte) {
@@ -207,7 +224,8 @@ public final class SizeShrinker {
     }
 
     /**
-     * Tries to remove each half of the groups, then each quarter, and so on, always starting at the end.
+     * Divides the steps into numbered groups, and tries to remove <em>chunks</em> of consecutive groups: each half of
+     * the groups, then each quarter, and so on. The chunks of each size are tried from the last to the first.
      *
      * @param grouping gives the group of each step of a run
      * @param maxChunks stops the halving once the groups would be divided into more chunks than this
@@ -215,14 +233,15 @@ public final class SizeShrinker {
     private void dropGroups(Function<SizedRun, int[]> grouping, int maxChunks) {
         int[] groupOfStep = grouping.apply(best);
         int groups = StepGroupings.count(groupOfStep);
-        for (int chunk = (groups + 1) / 2; chunk >= 1 && groups / chunk <= maxChunks; chunk /= 2) {
+        for (int groupsPerChunk = (groups + 1) / 2; groupsPerChunk >= 1 && groups / groupsPerChunk <= maxChunks; groupsPerChunk /= 2) {
             int end = groups;
             while (end > 0 && workLeft > 0) {
-                int start = end - chunk;
+                int start = end - groupsPerChunk;
                 if (offer(withoutGroups(groupOfStep, start, end))) {
                     groupOfStep = grouping.apply(best);
                     groups = StepGroupings.count(groupOfStep);
                 }
+                // Go on below this chunk. After a removal there may be fewer groups than "start".
                 end = Math.min(start, groups);
             }
         }
@@ -262,13 +281,17 @@ public final class SizeShrinker {
         }
     }
 
-    /** Blocks keep at least 2 PTEs, and are left alone on a machine with dynamic tag storage. */
+    /**
+     * A halved block must keep at least 2 PTEs. Blocks are not halved on a machine that has regions of dynamic tag
+     * storage.
+     */
     private static boolean canHalveContpteBlocks(Bounds bounds) {
         return bounds.cont() > 2 && bounds.regions().isEmpty();
     }
 
     /**
-     * Closes the gaps between the ids of each type. If that loses the failure, tries to shift them all down instead.
+     * Renumbers the processes, addresses, frames and slots so that no number is skipped: 3, 7, 9 become 0, 1, 2. If the
+     * run then passes, this tries to shift the numbers down and keep their distances: 0, 4, 6.
      */
     private void renumber() {
         int pagesPerFolio = 1 << best.bounds().order();
@@ -282,20 +305,26 @@ public final class SizeShrinker {
     }
 
     /**
-     * Lowers one bound as far as the failure remains. Tries the least value, which most bugs allow, and then bisects.
+     * Lowers one bound as far as the failure remains. Most bugs allow the least value, so that value is tried first.
+     * After that this bisects between {@code tooLow}, the highest value that has lost the failure, and the value in the
+     * best run. An accepted value becomes the value in the best run.
      */
     private void lowerBound(MachineDimension dimension) {
         int tooLow = dimension.least() - 1;
         int tried = dimension.least();
-        while (tried > tooLow && tried < dimension.value().applyAsInt(best.bounds()) && workLeft > 0) {
+        while (tried > tooLow && tried < valueInBestRun(dimension) && workLeft > 0) {
             Bounds lower = boundsWith(dimension, tried);
             // skipReason() is null if the design supports a machine with these bounds.
             boolean isAccepted = lower != null && design.skipReason(lower) == null && offer(best.within(lower));
             if (!isAccepted) {
                 tooLow = tried;
             }
-            tried = (tooLow + dimension.value().applyAsInt(best.bounds())) / 2;
+            tried = (tooLow + valueInBestRun(dimension)) / 2;
         }
+    }
+
+    private int valueInBestRun(MachineDimension dimension) {
+        return dimension.value().applyAsInt(best.bounds());
     }
 
     /** The best run's bounds with one dimension changed. Null if the new value contradicts another bound. */
@@ -307,7 +336,10 @@ public final class SizeShrinker {
         }
     }
 
-    /** Accepts the candidate, without its rejected steps, if it has the same failure. */
+    /**
+     * Makes a candidate the best run if it has the wanted failure, and returns whether it did. An edit can make later
+     * steps impossible, so that the specification <em>rejects</em> them. These steps are dropped too.
+     */
     private boolean offer(SizedRun candidate) {
         Run run = candidate.equals(best) ? null : attempt(candidate);
         if (run == null) {
@@ -337,6 +369,7 @@ public final class SizeShrinker {
      * Deducts the estimated work of one run from the budget. Of its steps, {@code briefSteps} get only quick checks.
      */
     private void charge(Bounds bounds, int steps, int briefSteps) {
+        // The work of one full comparison. The granules of a page add a small share to the entries.
         long comparisonWork = ModelSize.entries(bounds) + bounds.granules() / BRIEF_ONE_IN;
         if (ModelSize.isLarge(bounds)) {
             // Frames cost several times as much as empty PTEs and slots, the more so in large folios.
@@ -345,7 +378,8 @@ public final class SizeShrinker {
         long briefWork = briefSteps * comparisonWork / BRIEF_ONE_IN;
         long thoroughWork = (steps - briefSteps) * comparisonWork;
         long work = (long) steps * STEP_WORK + briefWork + thoroughWork;
-        // A slow design, such as one written in C, is charged more, but only on a large machine or with many granules.
+        // stepCost() is the factor by which the design is slower than usual, for example because it is written in C.
+        // The factor is applied only on a large machine or with many granules.
         boolean countsDesignSpeed = ModelSize.isLarge(bounds) || bounds.granules() > TINY_GRANULES;
         workLeft -= countsDesignSpeed ? work * design.stepCost() : work;
     }

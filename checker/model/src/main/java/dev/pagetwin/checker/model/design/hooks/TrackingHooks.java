@@ -18,30 +18,32 @@ import java.util.BitSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A sample design that tests whether core mm calls every hook, and with the right arguments.
+ * A sample design that tests whether core mm calls every hook, and with the right arguments. A <em>design</em> is a
+ * scheme for managing memory tags, and its <em>hooks</em> are the methods that core mm calls, as Linux calls an
+ * architecture's code.
  *
- * <p>It handles tags as the reference does. In addition it keeps a <em>shadow copy</em> of the page tables, the
- * allocated frames and the swap slots, which it updates only from the arguments of its hooks. After each step, the two
- * {@code @Always} invariants compare that copy with the specification. So a missing hook call or a wrong argument is a
- * failure, even for a hook that arm64 does not need.
+ * <p>This design inherits its handling of tags from {@link MteSwapTags}. In addition it keeps a <em>shadow copy</em> of
+ * the page tables, the allocated frames and the swap slots, which it updates only from the arguments of its hooks.
+ * After each step, the two {@code @Always} invariants compare that copy with the specification. So a missing hook call
+ * or a wrong argument is a failure, even for a hook that arm64 does not need.
  */
 public final class TrackingHooks extends MteSwapTags {
-    /** In {@link #targets}: no PTE, or the zero page, which no hook announces. */
+    /** The target of an empty PTE. Also the target of a PTE for the zero page, since no hook reports such a PTE. */
     private static final int NOTHING = -1;
 
-    /** In {@link #targets}: slot 0. Further slots count down from here. */
+    /** The target of a swap entry for slot 0. Slot 1 is -3, slot 2 is -4, and so on; see {@link #slotTarget}. */
     private static final int FIRST_SLOT = -2;
 
     /**
      * For each PTE, by {@link #index}, its <em>target</em>: the frame that it maps or migrates (0 and up), its swap
-     * slot (encoded as {@code FIRST_SLOT - slot}), or {@link #NOTHING}.
+     * slot (-2 and down), or {@link #NOTHING}.
      */
     private int[] targets = {};
 
     /** The PTEs through which user space can read tags. */
     private final BitSet exposesTags = new BitSet();
 
-    /** The PTEs of a child that the running fork has accounted for. */
+    /** The PTEs of a child for which the running fork has called {@link #copyPte}, or need not call it. */
     private final BitSet copied = new BitSet();
 
     /** The PTEs that mapped an {@code MADV_FREE} page after the previous step. */
@@ -51,10 +53,11 @@ public final class TrackingHooks extends MteSwapTags {
     private int[] shmemOffsets = {};
 
     /**
-     * For each PTE, the target that it has lost in this step, or {@link #NOTHING}. Unfolding a contpte block writes the
-     * old PTE once more, and that write must not bring the target back.
+     * For each PTE, the target that it had before a hook changed it in this step, or {@link #NOTHING}. To change a PTE
+     * in a contpte block, the kernel first <em>unfolds</em> the block: it rewrites each PTE without the contiguous bit.
+     * That calls {@link #setPte} with the old target, which the shadow copy must ignore.
      */
-    private int[] leaving = {};
+    private int[] oldTargets = {};
 
     /** The address spaces that exist. */
     private final BitSet alive = new BitSet();
@@ -69,19 +72,21 @@ public final class TrackingHooks extends MteSwapTags {
     private final BitSet onlyOnDevice = new BitSet();
 
     /** The slots that were read since their page left the swap cache. */
-    private final BitSet read = new BitSet();
+    private final BitSet readFromDevice = new BitSet();
 
     // ---- address spaces
 
     @Override
     public void initNewContext(int mm) {
+        // Allocate the arrays for the first address space, when the machine's size is known: mms() address spaces with
+        // vas() pages each.
         if (targets.length == 0) {
             Geometry geometry = env().geometry();
             targets = new int[geometry.mms() * geometry.vas()];
             shmemOffsets = new int[targets.length];
-            leaving = new int[targets.length];
+            oldTargets = new int[targets.length];
             Arrays.fill(targets, NOTHING);
-            Arrays.fill(leaving, NOTHING);
+            Arrays.fill(oldTargets, NOTHING);
         }
         alive.set(mm);
         beingForked.set(mm);
@@ -97,9 +102,12 @@ public final class TrackingHooks extends MteSwapTags {
 
     @Override
     public void setPte(int mm, int va, long newPte) {
-        boolean isRewriteByUnfold = env().geometry().cont() != 1 && leaving[index(mm, va)] == targetOf(newPte);
+        // cont() is the number of PTEs in a contpte block, and 1 without contpte.
+        boolean hasContpte = env().geometry().cont() != 1;
+        boolean isRewriteByUnfold = hasContpte && oldTargets[index(mm, va)] == targetOf(newPte);
         if (!isRewriteByUnfold) {
-            require(targets[index(mm, va)] > FIRST_SLOT, "setPte over a swap entry without restoreOne");
+            boolean holdsSwapEntry = targets[index(mm, va)] <= FIRST_SLOT;
+            require(!holdsSwapEntry, "setPte over a swap entry without restoreOne");
             recordPte(mm, va, newPte);
         }
         super.setPte(mm, va, newPte);
@@ -107,35 +115,37 @@ public final class TrackingHooks extends MteSwapTags {
 
     @Override
     public void copyPte(int mm, int child, int va, long pte) {
-        requireKnown(mm, va, targetOf(pte));
+        requireTarget(mm, va, targetOf(pte));
         recordPte(child, va, pte);
         copied.set(index(child, va));
     }
 
     @Override
     public void movePte(int mm, int from, int to, long pte) {
-        requireKnown(mm, from, targetOf(pte));
+        requireTarget(mm, from, targetOf(pte));
         recordPte(mm, from, PteCodec.NONE);
         recordPte(mm, to, pte);
     }
 
     @Override
     public void zapPte(int mm, int va, long oldPte) {
-        requireKnown(mm, va, targetOf(oldPte));
+        requireTarget(mm, va, targetOf(oldPte));
         recordPte(mm, va, PteCodec.NONE);
     }
 
     @Override
     public boolean unmapOne(int mm, int va, long oldPte, int pfn, int slot) {
         requireMapped(mm, va, oldPte, pfn);
-        retarget(index(mm, va), FIRST_SLOT - slot);
+        retarget(index(mm, va), slotTarget(slot));
+        // True lets the kernel go ahead and unmap the page.
         return true;
     }
 
     @Override
     public boolean migrateOne(int mm, int va, long oldPte, int pfn) {
         requireMapped(mm, va, oldPte, pfn);
-        // Mark the tags as hidden. If the PTE is restored, the kernel must call remapOne or setPte to correct this.
+        // The PTE becomes a migration entry, which keeps its target but exposes no tags. If the kernel restores the
+        // PTE, it must call remapOne or setPte, which set this bit again.
         exposesTags.clear(index(mm, va));
         return true;
     }
@@ -143,13 +153,14 @@ public final class TrackingHooks extends MteSwapTags {
     @Override
     public void remapOne(int mm, int va, long oldPte, int pfn) {
         recordPte(mm, va, oldPte);
-        requireKnown(mm, va, pfn);
+        requireTarget(mm, va, pfn);
     }
 
     @Override
     public void restoreOne(int mm, int va, long newPte, int slot, int pfn) {
-        requireKnown(mm, va, FIRST_SLOT - slot);
+        requireTarget(mm, va, slotTarget(slot));
         require(PteCodec.pfn(newPte) == pfn, "restoreOne with the PTE of another page");
+        // Only forget the swap entry. The kernel reports the new PTE with setPte.
         recordPte(mm, va, PteCodec.NONE);
     }
 
@@ -175,17 +186,17 @@ public final class TrackingHooks extends MteSwapTags {
     @Override
     public void swapCacheDropped(int pfn, int slot) {
         onlyOnDevice.set(slot, slot + env().folioPages(pfn));
-        read.clear(slot, slot + env().folioPages(pfn));
+        readFromDevice.clear(slot, slot + env().folioPages(pfn));
     }
 
     @Override
     public void swapSlotRead(int slot) {
-        read.set(slot);
+        readFromDevice.set(slot);
     }
 
     @Override
     public void swapCacheRead(int slot, int pfn) {
-        require(read.get(slot) && allocated.get(pfn), "swapCacheRead without swapSlotRead, or into a free frame");
+        require(readFromDevice.get(slot) && allocated.get(pfn), "swapCacheRead without swapSlotRead, or into a free frame");
         onlyOnDevice.clear(slot);
     }
 
@@ -209,9 +220,9 @@ public final class TrackingHooks extends MteSwapTags {
                 .filter(slot -> spec.slot(slot).state() == SlotState.IN_USE)
                 .allMatch(slot -> {
                     boolean cacheAgrees = onlyOnDevice.get(slot.index()) == (spec.cachedAt(slot) == null);
-                    // A swap-in that bypasses the swap cache claims (reserves) the slot. It must have reported its
-                    // read.
-                    return cacheAgrees && (read.get(slot.index()) || !spec.claimed(slot));
+                    // A slot is "claimed" while a swap-in that bypasses the swap cache is using it. That swap-in must
+                    // have called swapSlotRead.
+                    return cacheAgrees && (readFromDevice.get(slot.index()) || !spec.claimed(slot));
                 });
     }
 
@@ -224,8 +235,9 @@ public final class TrackingHooks extends MteSwapTags {
     }
 
     /**
-     * Whether the shadow copy has the specification's address spaces and PTEs. This runs after each step, so it also
-     * records what no hook reports: that the step or a fork has ended, and which PTEs reclaim may drop.
+     * Whether the shadow copy has the specification's address spaces and PTEs. No hook reports that a step or a fork
+     * has ended, or which PTEs reclaim may drop. This method runs after each step, so it also updates those parts of
+     * the shadow copy from the specification.
      */
     @Always
     boolean hooksReportEachPte(Machine spec) {
@@ -235,20 +247,20 @@ public final class TrackingHooks extends MteSwapTags {
             agrees &= alive.get(id.index()) == (mm != null);
             for (Va va : spec.bounds().vaIds()) {
                 Pte pte = mm == null ? null : mm.ptes().get(va);
-                int at = index(id.index(), va.index());
-                // The child's copy of a pinned page is a new mapping, and not a copied PTE. It may go to swap before
-                // the fork ends.
+                int pteIndex = index(id.index(), va.index());
+                // A fork gives the child its own, exclusive copy of a pinned page, without calling copyPte. Remember
+                // that now, since the copy may go to swap before the fork ends, and can then no longer be recognised.
                 if (pte instanceof Pte.Present entry && spec.page(entry.page()).exclusive()) {
-                    copied.set(at);
+                    copied.set(pteIndex);
                 }
-                boolean needsCopyPte = pte != null && beingForked.get(id.index());
-                agrees &= shadowPteMatches(spec, at, pte) && (copied.get(at) || !needsCopyPte);
+                boolean lacksCopyPteCall = pte != null && beingForked.get(id.index()) && !copied.get(pteIndex);
+                agrees &= shadowPteMatches(spec, pteIndex, pte) && !lacksCopyPteCall;
                 // Prepare for the next step.
-                leaving[at] = NOTHING;
+                oldTargets[pteIndex] = NOTHING;
                 Offset offset = pte instanceof Pte.Present entry ? spec.file().offsetOf(entry.page()) : null;
-                shmemOffsets[at] = offset == null ? NOTHING : offset.index();
+                shmemOffsets[pteIndex] = offset == null ? NOTHING : offset.index();
                 lazyFree.set(
-                        at,
+                        pteIndex,
                         pte instanceof Pte.Present entry
                                 && spec.folio(entry.page()).lazyFree());
             }
@@ -257,25 +269,29 @@ public final class TrackingHooks extends MteSwapTags {
         return agrees;
     }
 
-    /** Whether the shadow PTE at an {@link #index} matches the specification's {@code pte}. */
-    private boolean shadowPteMatches(Machine spec, int at, @Nullable Pte pte) {
+    /**
+     * Whether the shadow PTE at an {@link #index} matches the specification's {@code pte}. Clears the shadow PTE
+     * if the kernel was allowed to remove that PTE without calling a hook.
+     */
+    private boolean shadowPteMatches(Machine spec, int pteIndex, @Nullable Pte pte) {
         if (pte instanceof Pte.Present entry) {
-            return targets[at] == entry.page().index() && exposesTags.get(at) == entry.exposesTags();
+            return targets[pteIndex] == entry.page().index() && exposesTags.get(pteIndex) == entry.exposesTags();
         }
         if (pte instanceof Pte.Migration entry) {
-            return targets[at] == entry.page().index();
+            return targets[pteIndex] == entry.page().index();
         }
         if (pte instanceof Pte.Swap entry) {
-            return targets[at] == FIRST_SLOT - entry.slot().index();
+            return targets[pteIndex] == slotTarget(entry.slot().index());
         }
-        // The zero page replaces a page without a hook, and reclaim drops a clean page or a shmem page without a hook.
-        boolean isStillInFile = shmemOffsets[at] != NOTHING
-                && shmemOffsets[at] < spec.bounds().offsets()
-                && spec.file().entries().has(Offset.of(shmemOffsets[at]));
-        if (pte instanceof Pte.Zero || lazyFree.get(at) || isStillInFile) {
-            targets[at] = NOTHING;
+        // The PTE now has no target. The kernel calls no hook in three cases: it maps the zero page, it reclaims an
+        // MADV_FREE page, or it unmaps a shmem page that stays in its file.
+        boolean isStillInFile = shmemOffsets[pteIndex] != NOTHING
+                && shmemOffsets[pteIndex] < spec.bounds().offsets()
+                && spec.file().entries().has(Offset.of(shmemOffsets[pteIndex]));
+        if (pte instanceof Pte.Zero || lazyFree.get(pteIndex) || isStillInFile) {
+            targets[pteIndex] = NOTHING;
         }
-        return targets[at] == NOTHING;
+        return targets[pteIndex] == NOTHING;
     }
 
     /** Records a PTE's new value in the shadow copy. */
@@ -284,16 +300,22 @@ public final class TrackingHooks extends MteSwapTags {
         exposesTags.set(index(mm, va), PteCodec.exposesTags(pte));
     }
 
-    private void retarget(int at, int target) {
-        if (target != targets[at]) {
-            leaving[at] = targets[at];
-            targets[at] = target;
+    /** Gives the PTE at an {@link #index} a new target, and remembers the old target. */
+    private void retarget(int pteIndex, int target) {
+        if (target != targets[pteIndex]) {
+            oldTargets[pteIndex] = targets[pteIndex];
+            targets[pteIndex] = target;
         }
+    }
+
+    /** Encodes a swap slot as a target. The result is negative, so that it cannot be mistaken for a frame. */
+    private static int slotTarget(int slot) {
+        return FIRST_SLOT - slot;
     }
 
     private int targetOf(long pte) {
         if (PteCodec.isSwap(pte)) {
-            return FIRST_SLOT - env().geometry().slot(PteCodec.swapType(pte), PteCodec.swapOffset(pte));
+            return slotTarget(env().geometry().slot(PteCodec.swapType(pte), PteCodec.swapOffset(pte)));
         }
         if (PteCodec.isMigration(pte)) {
             return PteCodec.migrationPfn(pte);
@@ -306,13 +328,14 @@ public final class TrackingHooks extends MteSwapTags {
         return mm * env().geometry().vas() + va;
     }
 
+    /** Throws unless the shadow copy and {@code pte} both map the frame {@code pfn} at the address. */
     private void requireMapped(int mm, int va, long pte, int pfn) {
-        requireKnown(mm, va, pfn);
-        requireKnown(mm, va, targetOf(pte));
+        requireTarget(mm, va, pfn);
+        requireTarget(mm, va, targetOf(pte));
     }
 
     /** Throws unless the shadow copy has this target at the address. */
-    private void requireKnown(int mm, int va, int target) {
+    private void requireTarget(int mm, int va, int target) {
         require(targets[index(mm, va)] == target, "a PTE that earlier hooks have not put at this address");
     }
 

@@ -31,19 +31,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Every other declaration is taken to affect the object. That is the safe answer: at worst, the object is compiled
  * again.
  *
- * <p>The builder also notes whether the <em>counter</em>, a value of {@code __COUNTER__}, may reach the object. The
- * preprocessor has replaced that macro by the word {@link Preprocessed#COUNTER}, so a change of its real value would be
- * invisible here.
+ * <p>The builder also watches the macro {@code __COUNTER__}, which expands to a new number at each use. A changed
+ * header can shift all those numbers. So that declarations can still be compared, the macro has been replaced by the
+ * fixed word {@link Preprocessed#COUNTER}, called the <em>counter</em> below. That hides nothing if the number only
+ * makes a name unique. But if the number reaches the object's code or data, the builder must report it.
  */
 final class DeclarationBuilder {
-    /** The outline of a prototype or a function definition. The group is the function's name. */
+    /** The outline of a prototype or a function definition, such as <code>int * g ( ;</code>. Group 1 is the name. */
     private static final Pattern FUNCTION = Pattern.compile("[\\w* ]+ (\\w+) \\( [;{]");
-    /** The outline of an extern variable or array. The group is its name. */
+    /** The outline of an extern variable or array, such as {@code extern int v [ ;}. Group 1 is the name. */
     private static final Pattern EXTERN_VARIABLE = Pattern.compile("extern [\\w* ]+ (\\w+) (?:\\[ )?;");
 
     private static final Set<String> INLINE = Set.of("inline", "__inline", "__inline__");
     private static final Set<String> ASM = Set.of("asm", "__asm", "__asm__");
-    /** The keywords that a tag follows, as {@code page} does in {@code struct page}. */
+    /** The keywords that precede a <em>tag</em>, which is C's term for the name {@code page} in {@code struct page}. */
     private static final Set<String> TAG_KEYWORDS = Set.of("struct", "union", "enum");
 
     /** The attributes with which a declaration has an effect although nothing names it. */
@@ -67,10 +68,13 @@ final class DeclarationBuilder {
      */
     private static final Pattern BUG_LINE = Pattern.compile("(b - \\.; \\.short )(\\d{1,5});");
 
-    /** The counter on its own or as part of a number, but not as the end of a name. */
+    /**
+     * Matches the counter on its own, or in a word that starts with a digit. Does not match it at the end of a name.
+     */
     private static final Pattern COUNTER_AS_VALUE = Pattern.compile("\\b(\\d\\w*)?" + Preprocessed.COUNTER);
     /**
-     * The value of {@link #attributeDepth} and {@link #asmDepth} outside those constructs. No real depth reaches it.
+     * The value of {@link #attributeDepth} and {@link #asmDepth} outside those constructs. It is greater than any real
+     * depth, so a test such as {@code depth >= attributeDepth} is then false.
      */
     private static final int OUTSIDE = Integer.MAX_VALUE;
 
@@ -95,14 +99,16 @@ final class DeclarationBuilder {
     private final List<String> outline = new ArrayList<>();
 
     /**
-     * The words and stars with which the current statement of a block begins, such as {@code extern int * f}. Null once
-     * another token has followed them. See {@link #watchForExternalDeclaration}.
+     * The words and stars with which the current statement begins, such as {@code extern int * f}. Null from the first
+     * other token until the next statement begins. See {@link #watchForExternalDeclaration}.
      */
     private @Nullable List<String> statementStart;
 
     /** The latest line of {@link #file} that has given a token. */
     private int lastLine;
-    /** The length of {@link #text} up to the top-level opening brace; 0 if there is none yet. */
+    /**
+     * The length of the <em>head</em>: the {@link #text} up to the top-level opening brace. 0 if there is no brace yet.
+     */
     private int headLength;
     /** The number of open brackets of any kind. */
     private int depth;
@@ -150,20 +156,23 @@ final class DeclarationBuilder {
             attributeDepth = Math.min(attributeDepth, depth + 1);
         } else if (ASM.contains(word)) {
             asmDepth = depth + 1;
-            // Assembly outside a function body is emitted in any case, or renames a symbol.
+            // At the top level, asm either emits code or gives a symbol another name. Both affect the object even if
+            // nothing uses the declaration.
             hasEffect |= depth == 0;
         } else if (isInAttribute()) {
             // gcc accepts both "used" and "__used__".
             hasEffect |= ATTRIBUTES_WITH_EFFECT.contains(word.replace("__", ""));
         }
-        // A counter at the end of a name only makes the name unique. In a number or on its own, it is a value.
+        // In a number, or at the start of a word, the counter is a value. Later in a name, it only makes the name
+        // unique.
         if (Character.isDigit(word.charAt(0))) {
             usesCounter |= word.contains(Preprocessed.COUNTER);
         } else {
             usesCounter |= word.startsWith(Preprocessed.COUNTER);
             mentions.add(word);
         }
-        // __builtin_LINE() gives the line number as data, so the text must change when the line moves.
+        // __builtin_LINE() puts the line number into the object. Append that number to the word, so that the
+        // declaration counts as changed when its line moves.
         append(word.equals("__builtin_LINE") ? word + lastLine : word);
     }
 
@@ -176,7 +185,7 @@ final class DeclarationBuilder {
             return;
         }
         if (isInAttribute()) {
-            // An alias names its target in a string.
+            // An attribute such as alias("f") names a function in a string. Record the string without its quotes.
             mentions.add(literal.substring(1, literal.length() - 1));
         } else {
             usesCounter |= literal.contains(Preprocessed.COUNTER);
@@ -202,6 +211,7 @@ final class DeclarationBuilder {
     private String withRelativeBugLine(String assembly) {
         return BUG_LINE.matcher(assembly).replaceAll(match -> {
             int line = Integer.parseInt(String.valueOf(match.group(2)));
+            // $1 keeps the text before the number. For example, ".short 123;" becomes ".short +3".
             return "$1+" + (line - firstLine);
         });
     }
@@ -218,7 +228,8 @@ final class DeclarationBuilder {
         } else if (symbol == ')' || symbol == ']' || symbol == '}') {
             closeBracket();
         }
-        // After the closing brace of a type or an initial value, the declaration goes on to a semicolon.
+        // Only a function definition ends at its closing brace. After the closing brace of a type or an initial value,
+        // the declaration goes on to a semicolon.
         return depth == 0 && (symbol == ';' || (symbol == '}' && isFunctionDefinition()));
     }
 
@@ -268,10 +279,12 @@ final class DeclarationBuilder {
                 leadingWords.add(token);
                 return;
             }
+            // This token ends the leading words, so they can now be judged.
             hasEffect |= declaresExternalName(leadingWords, token);
         }
-        boolean startsStatement = "{};".contains(token);
-        statementStart = startsStatement ? new ArrayList<>() : null;
+        // A new statement begins after a brace or a semicolon.
+        boolean statementFollows = "{};".contains(token);
+        statementStart = statementFollows ? new ArrayList<>() : null;
     }
 
     /** Whether a statement that begins with these words and this next token is a prototype or an extern variable. */
@@ -309,13 +322,14 @@ final class DeclarationBuilder {
         pooledMentions.replaceAll(word -> words.computeIfAbsent(word, first -> first));
         // A definition of a struct, union or enum has a body, but no parameters and no initial value.
         boolean isType = outline.contains("{") && !outline.contains("(") && !outline.contains("=");
-        // Here a counter matters even at the end of a name, as a function's name is data in kallsyms and __func__.
         // The outline of a function definition ends in its name, the parenthesis and the brace.
         String functionName = isFunctionDefinition() ? outlineFromEnd(3) : "";
+        // A function's name reaches the object, in kallsyms and through __func__. So does a counter in that name.
         boolean counterInName = functionName.contains(Preprocessed.COUNTER);
         return new Declaration(
                 text.toString(),
                 layout.toString(),
+                // A declaration without a body is all head.
                 headLength == 0 ? text.length() : headLength,
                 nameIfRemovable(),
                 pooledMentions,
@@ -334,7 +348,8 @@ final class DeclarationBuilder {
             return "";
         }
         boolean hasParentheses = outline.contains("(");
-        // The variable "struct s (*p);" has the outline "struct s ( ;", which would pass for a prototype of s.
+        // The variable "struct s (*p);" has the outline "struct s ( ;", which would pass for a prototype of s. It is
+        // recognised by the keyword in the fourth token from the end, just before the supposed name.
         String wordBeforeName = outlineFromEnd(4);
         if (hasParentheses && TAG_KEYWORDS.contains(wordBeforeName)) {
             return "";
@@ -344,7 +359,10 @@ final class DeclarationBuilder {
         return IMPLICITLY_CALLED.matcher(name).matches() ? "" : name;
     }
 
-    /** Returns the tags in the outline. In C, the first mention of a tag there declares it for the rest of the file. */
+    /**
+     * Returns each word of the outline that follows "struct", "union" or "enum". In C, merely mentioning such a tag at
+     * the top level declares it for the rest of the file.
+     */
     private List<String> declaredTags() {
         return IntStream.range(1, outline.size())
                 .filter(i -> TAG_KEYWORDS.contains(outline.get(i - 1)))

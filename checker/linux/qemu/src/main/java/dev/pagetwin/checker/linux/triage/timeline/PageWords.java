@@ -21,7 +21,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Describes one page of a real kernel for a {@link StateTable}: a short word for each {@link PageField}, such as
- * {@code writable}, {@code dirty} or {@code mapcount=2}. Most words are those of {@link AbstractPage}.
+ * {@code writable}, {@code dirty} or {@code mapcount=2}. Most words come from {@link AbstractPage}, which describes a
+ * page in the terms of the <i>model</i>, pagetwin's Java implementation of memory management.
  *
  * <p>There are two sources. The guest's procfs files and page tables are always available. The {@link GuestState} that
  * our QEMU plugin reads from the kernel's memory may be missing. So a field has three cases: a word, an empty word for
@@ -40,7 +41,10 @@ final class PageWords {
     /** The description so far, which the {@code add} methods fill. */
     private final Map<PageField, String> words = allFieldsClear();
 
-    /** The page's flags from pagemap, kpageflags and its PTE, which are looked up by name. */
+    /**
+     * The page's flags, which are looked up by name. Some come from pagemap ("present", "swapped"), some from
+     * kpageflags ("anon", "huge", "tail", "swapcache"), and some from the hardware PTE ("valid", "user", "cont").
+     */
     private final PageState procfs;
 
     /** From pagemap: the PFN of a present page, or else the swap entry. */
@@ -52,18 +56,21 @@ final class PageWords {
     /** The page in the model's terms. */
     private final AbstractPage page;
 
-    /** The plugin's reading, or null if it lacks this page. */
-    private final @Nullable GuestState state;
+    /**
+     * The kernel's state as the plugin has read it. Null if the plugin has read nothing, or has not found this page.
+     */
+    private final @Nullable GuestState pluginState;
 
     /**
      * Reads the page that an {@code observe view=each} call has reported. That call makes the guest report the state of
-     * each page in its range.
+     * each page in its range, which here is a single page.
      *
      * @param index the number of that call in the program, counted from 1
      */
     PageWords(Program program, Trace trace, int index, int pageSize) {
         Call call = program.calls().get(index - 1);
-        // With hugetlb, the call counts huge pages, but there is a descriptor for each base page.
+        // A descriptor is a raw page table entry, and the guest reports one for each base page. With hugetlb, the call
+        // counts huge pages instead. Arg.HUGETLB is their order, and 0 without hugetlb.
         int basePage = call.va() << program.setup().get(Arg.HUGETLB);
         long[] descriptors = trace.pageTables(index);
         if (trace.pageStates(index) == null || descriptors == null || basePage >= descriptors.length) {
@@ -71,14 +78,13 @@ final class PageWords {
         }
         this.procfs = PageState.of(program, trace, index).get(0);
         long descriptor = descriptors[basePage];
-        GuestState pluginState = trace.states().get(index);
-        AbstractPage fromPlugin =
-                pluginState == null ? null : GuestPages.find(pluginState, procfs, descriptor, pageSize);
+        GuestState stateAtCall = trace.states().get(index);
+        AbstractPage fromPlugin = stateAtCall == null ? null : GuestPages.find(stateAtCall, procfs, descriptor, pageSize);
         // The call covers a single page, hence get(0).
         this.order = ObservedPage.of(program, trace, index).get(0).mappedOrder();
         this.frameOrEntry = PageState.frameOrSwapEntry(trace, index);
         this.page = fromPlugin == null ? GuestPages.fromProcfs(procfs, descriptor) : fromPlugin;
-        this.state = fromPlugin == null ? null : pluginState;
+        this.pluginState = fromPlugin == null ? null : stateAtCall;
     }
 
     /** Whether a load would find the page as it is, without a fault that brings it in. */
@@ -89,8 +95,10 @@ final class PageWords {
     /**
      * Returns the description of this page.
      *
+     * @param vma the VMA that contains the page
      * @param content the page's data and tags; null if they were not read
-     * @param readsSavedTags whether the plugin can read saved tags on this kernel
+     * @param readsSavedTags whether the plugin can see, on this kernel, the copy of a page's tags that is kept while
+     *     the page is in swap
      */
     PageReading reading(Vma vma, @Nullable Content content, boolean readsSavedTags) {
         addPte();
@@ -102,16 +110,18 @@ final class PageWords {
             addFolio(mapped);
             addContent(content);
             if (procfs.has("swapcache")) {
+                // Only the plugin can tell which slot a page in the swap cache has.
                 boolean slotRead = mapped != null && mapped.slot() != GuestState.NO_SLOT;
                 slot = mapped != null && slotRead ? GuestState.Slot.name(mapped.slot()) : "";
                 addSlot(slotRead, readsSavedTags);
             }
         } else if (isSwapEntry()) {
             slot = swapType() + ":" + (frameOrEntry >> TYPE_BITS);
-            putIfRead(state != null, PageField.EXCLUSIVE_ENTRY, wordIfSet(Flag.EXCLUSIVE));
-            addSlot(state != null, readsSavedTags);
+            putIfRead(pluginState != null, PageField.EXCLUSIVE_ENTRY, wordIfSet(Flag.EXCLUSIVE));
+            addSlot(pluginState != null, readsSavedTags);
         } else if (vma.fileBacked() && !procfs.has("resident")) {
-            // Shmem keeps its swap entries in the page cache, which the plugin does not read.
+            // A file page that is not in memory may be a shmem page in swap. Shmem keeps its swap entries in the page
+            // cache, which the plugin does not read. So mark the slot's fields as unread, and not as clear.
             addSlot(/* read= */ false, /* readsSavedTags= */ false);
         }
         return new PageReading(words, frame, slot);
@@ -121,9 +131,9 @@ final class PageWords {
      * Describes the first swap slot that has a count or saved tags although no PTE refers to it. All fields are clear
      * if there is none.
      */
-    static PageReading leakedSlots(GuestState state, boolean readsSavedTags) {
+    static PageReading leakedSlots(GuestState pluginState, boolean readsSavedTags) {
         List<GuestState.Slot> leaked =
-                state.slots().stream().filter(slot -> isLeaked(slot, state)).toList();
+                pluginState.slots().stream().filter(slot -> isLeaked(slot, pluginState)).toList();
         Map<PageField, String> words = allFieldsClear();
         String name = "";
         if (!leaked.isEmpty()) {
@@ -139,8 +149,8 @@ final class PageWords {
     }
 
     /** Whether no PTE refers to a slot, although it has a swap count, or is free and still has saved tags. */
-    private static boolean isLeaked(GuestState.Slot slot, GuestState state) {
-        boolean inPte = state.mappings().stream().anyMatch(mapping -> mapping.slot() == slot.entry());
+    private static boolean isLeaked(GuestState.Slot slot, GuestState pluginState) {
+        boolean inPte = pluginState.mappings().stream().anyMatch(mapping -> mapping.slot() == slot.entry());
         boolean isFreeWithTags = slot.use() == GuestState.Use.FREE && slot.savedTags();
         return !inPte && (slot.use() == GuestState.Use.COUNTED || isFreeWithTags);
     }
@@ -155,9 +165,10 @@ final class PageWords {
 
     /** Sets the fields that describe the PTE. */
     private void addPte() {
+        // A migration entry, for example, has the format of a swap entry, but names no swap device.
         boolean isNonSwapEntry = page.pte() == AbstractPage.Entry.SWAP_ENTRY && !isSwapEntry();
         words.put(PageField.ENTRY, isNonSwapEntry ? "non-swap-entry" : entryWord());
-        // A block descriptor is a PMD mapping, which may have the contiguous bit too.
+        // "block" means a PMD mapping. It may have the contiguous bit too, but is then no contpte block.
         boolean isContpte = procfs.has("cont") && !procfs.has("block");
         words.put(PageField.BLOCK, isContpte ? "contpte" : wordIfSet(Flag.PMD));
         words.put(PageField.TAGGED_PTE, wordIfSet(Flag.TAGGED_PTE));
@@ -171,6 +182,7 @@ final class PageWords {
 
     /** The kind of PTE, such as {@code writable}. */
     private String entryWord() {
+        // An AbstractPage's words begin with the kind of PTE, and then the kind of folio.
         return page.words().get(0);
     }
 
@@ -187,7 +199,7 @@ final class PageWords {
         words.put(PageField.BACKING, kindOfFolio(frame));
         words.put(PageField.ORDER, page.has(Flag.LARGE) ? "order=" + order : "");
         putIfRead(frame != null, PageField.EXCLUSIVE_PAGE, wordIfSet(Flag.EXCLUSIVE));
-        // For a tail page, kpageflags may have the flag of the head.
+        // For a tail page, kpageflags may show the head page's PG_mte_tagged. So only the plugin can read it there.
         putIfRead(frame != null || !procfs.has("tail"), PageField.MTE_TAGGED, wordIfSet(Flag.MTE_TAGGED));
         words.put(PageField.DIRTY_FOLIO, procfsFlag("dirty"));
         words.put(PageField.MLOCKED, procfsFlag("mlocked"));
@@ -196,7 +208,8 @@ final class PageWords {
     }
 
     /**
-     * The kind of folio. A kernel has more kinds than the model, and a buggy one may even map a page that it has freed.
+     * The kind of folio. The model's word serves only for anonymous memory and shmem, since a real kernel has more
+     * kinds of folio. A buggy kernel may even map a page that it has freed.
      */
     private String kindOfFolio(GuestState.@Nullable Frame frame) {
         if (frame != null && frame.is(GuestState.Flag.FREE)) {
@@ -229,9 +242,9 @@ final class PageWords {
     }
 
     /**
-     * Formats the data or tags of all granules, the parts of a page that have one tag each, as runs. For example,
-     * {@code 7*2,1,0...} is 7 in two granules, 1 in the next, and 0 up to the end. After the first few runs, a hash
-     * stands for the rest.
+     * Formats the data or the tags of a page as runs of equal values. There is one value for each granule, the part of
+     * a page that has one tag. For example, {@code 7*2,1,0...} is 7 in two granules, 1 in the next, and 0 up to the
+     * end. After the first few runs, a hash stands for the rest.
      */
     static String values(Content content, Content.Field field) {
         List<String> runs = new ArrayList<>();
@@ -240,6 +253,7 @@ final class PageWords {
             int value = content.get(field, start);
             if (end == Content.GRANULES || content.get(field, end) != value) {
                 int length = end - start;
+                // TORN stands for a granule whose bytes match no value that a program can store.
                 String run = value == Content.TORN ? "mixed" : Integer.toString(value);
                 if (length > 1) {
                     run += end == Content.GRANULES ? "..." : "*" + length;
@@ -257,9 +271,9 @@ final class PageWords {
 
     /** The page's frame as the plugin has read it, or null. */
     private GuestState.@Nullable Frame pluginFrame() {
-        return state == null
+        return pluginState == null
                 ? null
-                : state.frames().stream()
+                : pluginState.frames().stream()
                         .filter(frame -> frame.pfn() == frameOrEntry)
                         .findFirst()
                         .orElse(null);

@@ -24,15 +24,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * each step, on the patched kernel and on its base, the kernel without the patch. A step is one call, or calls that
  * race.
  *
- * <p>{@link #read} gets a {@link Timeline} from each kernel and merges them into rows. The other methods summarize, as
- * text, where the two kernels differ.
+ * <p>{@link #read} gets a {@link Timeline} from each kernel and merges them into rows. A timeline has a
+ * {@link PageReading} for each page after each step. A reading has one word for each field of the page, such as
+ * {@code writable} or {@code mapcount=2}. The other methods summarize, as text, where the two kernels differ. The
+ * patched kernel is also called the <i>tested</i> kernel.
  *
  * @param steps the rows of each step, by the number of its last call. A step has rows for the pages that it has
  *     changed. The last step has rows for all pages in use. A step that was not read is missing.
  * @param hasBase whether a base was read too
- * @param partial whether the program has more pages or calls than are read
- * @param gap a sentence that names the call at which reading a kernel's pages has stopped; empty if both kernels were
- *     read to the end
+ * @param partial whether the program is too large to read every page after every step
+ * @param gap a sentence such as "The base could not be read from call 5 on."; empty if both kernels were read to the
+ *     end
  * @param notes sentences on what was not read, and why
  */
 public record StateTable(
@@ -44,8 +46,8 @@ public record StateTable(
     private static final int MAX_DIFFERENCES = 8;
 
     /**
-     * One row: the pages of one process that differ only in their frame numbers and swap slots. The row shows the
-     * readings of its first page.
+     * One row: the pages of one process that differ only in their frame numbers and swap slots. The row shows the first
+     * of these pages, as each kernel has it.
      *
      * @param pages such as {@code mm=A va=0-3}
      */
@@ -58,7 +60,10 @@ public record StateTable(
     /** Pages share a row if they are in the same process, and each kernel describes them with the same words. */
     private record RowKey(int mm, Map<PageField, String> base, Map<PageField, String> tested) {}
 
-    /** The fields in which a row differs after a call, as each kernel has them. */
+    /**
+     * How the pages of a row differ after a call. {@code base} and {@code patch} describe the differing fields on each
+     * kernel.
+     */
     private record Difference(int call, String pages, String base, String patch) {
         List<String> lines(String heading) {
             List<String> lines = new ArrayList<>(Wrap.words(heading, "after call " + call + ", in " + pages, WIDTH));
@@ -77,11 +82,12 @@ public record StateTable(
      * Runs a failing program again on the tested kernel, and on the base if there is a base. Whatever goes wrong in a
      * guest becomes a note.
      *
-     * @param savedAfter the number of calls before the snapshot from which the failing run has started; 0 if it ran
-     *     whole
+     * @param savedAfter if the failing run has started from a snapshot of the VM, the number of calls that had run
+     *     before that snapshot; otherwise 0
      */
     public static StateTable read(
             Finding finding, int savedAfter, ShownKernel tested, @Nullable ShownKernel base, Stop stop) {
+        // The plan says which pages are read, and after which steps.
         ReadingPlan plan = ReadingPlan.of(finding);
         Failure failure = finding.failure();
         // The call in which the tested kernel hangs, or 0 if it does not hang.
@@ -90,8 +96,8 @@ public record StateTable(
         Timeline baseTimeline = base == null
                 ? Timeline.NONE
                 : new TimelineReader(plan, savedAfter, base).read(/* stallingCall= */ 0, stop);
-        // Without a base, the tested kernel itself may be a released kernel. A timeline is "sensitive" if its runs have
-        // shown a possible security bug.
+        // The table must not reveal a security bug of a released kernel. The base may be a released kernel, and without
+        // a base the tested kernel may be. A timeline is "sensitive" if its runs have shown a possible security bug.
         Timeline released = base == null ? testedTimeline : baseTimeline;
         if (released.sensitive()) {
             return unread("The pages are not shown, since they may reveal a security bug of a released kernel.");
@@ -99,10 +105,9 @@ public record StateTable(
         SortedMap<Integer, List<PageRow>> steps = rowsByStep(plan, baseTimeline, testedTimeline);
         List<String> notes = new ArrayList<>(plan.notes());
         notes.addAll(base == null ? testedTimeline.notes() : mergeNotes(baseTimeline.notes(), testedTimeline.notes()));
-        String gap = base == null
-                ? describeGap("kernel", testedTimeline, plan)
-                : (describeGap("patched kernel", testedTimeline, plan) + " " + describeGap("base", baseTimeline, plan))
-                        .strip();
+        String testedStop = whereReadingStopped(base == null ? "kernel" : "patched kernel", testedTimeline, plan);
+        String baseStop = base == null ? "" : whereReadingStopped("base", baseTimeline, plan);
+        String gap = (testedStop + " " + baseStop).strip();
         return new StateTable(steps, base != null, plan.partial(), gap, notes);
     }
 
@@ -111,7 +116,7 @@ public record StateTable(
         SortedMap<Integer, List<PageRow>> steps = new TreeMap<>();
         int previous = 0;
         for (Pause pause : plan.pauses()) {
-            // A pause is a point at which the pages were read. It is named by the last call of its step.
+            // A pause is a step after which the pages are read. first() and last() are the numbers of its calls.
             int call = pause.last();
             if (tested.steps().containsKey(call) || base.steps().containsKey(call)) {
                 boolean isLastStep =
@@ -128,7 +133,7 @@ public record StateTable(
     /**
      * Returns a sentence that names the call at which reading a kernel has stopped; empty if it was read to the end.
      */
-    private static String describeGap(String kernel, Timeline timeline, ReadingPlan plan) {
+    private static String whereReadingStopped(String kernel, Timeline timeline, ReadingPlan plan) {
         for (Pause pause : plan.pauses()) {
             if (!timeline.steps().containsKey(pause.last())) {
                 return "The " + kernel + " could not be read from call " + pause.first() + " on.";
@@ -138,19 +143,20 @@ public record StateTable(
     }
 
     /**
-     * The pages that have changed between two calls. With {@code allInUse}, unchanged pages are included too, unless
-     * they are <i>vacant</i>. A vacant page has no PTE, folio or slot.
+     * The pages that have changed between two calls. With {@code includeUnchanged}, unchanged pages are included too,
+     * unless they are <i>vacant</i>. A vacant page has no PTE, folio or slot.
      */
-    private static SortedSet<PageAddress> changedPages(Timeline timeline, int previous, int call, boolean allInUse) {
+    private static SortedSet<PageAddress> changedPages(Timeline timeline, int previous, int call, boolean includeUnchanged) {
         SortedSet<PageAddress> changed = new TreeSet<>();
         timeline.after(call).forEach((address, now) -> {
             PageReading before = timeline.after(previous).getOrDefault(address, PageReading.UNREAD);
-            // NO_PTE is the row for a leaked swap slot. Our QEMU plugin, which reads the kernel's state, may simply
-            // lose sight of such a slot. So its disappearance is no change.
+            // NO_PTE is a pseudo-page for a swap slot that no PTE refers to. Our QEMU plugin, which reads the kernel's
+            // state, may lose sight of that slot although it is still leaked. So if this pseudo-page becomes vacant,
+            // that does not count as a change.
             boolean wasInUse = !before.isVacant() && !address.equals(PageAddress.NO_PTE);
             boolean hasBecomeVacant = now.isVacant() && wasInUse;
-            boolean isShownInUse = !now.isVacant() && (allInUse || !now.equals(before));
-            if (hasBecomeVacant || isShownInUse) {
+            boolean isInUseAndListed = !now.isVacant() && (includeUnchanged || !now.equals(before));
+            if (hasBecomeVacant || isInUseAndListed) {
                 changed.add(address);
             }
         });
@@ -229,7 +235,9 @@ public record StateTable(
         return lines;
     }
 
-    /** The rows that differ, each at the first call after which it differs in that way. */
+    /**
+     * The rows in which the kernels differ. A difference that lasts for several steps is listed only at its first step.
+     */
     private List<Difference> differences() {
         record Key(String pages, String base, String patch) {}
         Map<Key, Difference> differences = new LinkedHashMap<>();
@@ -247,7 +255,9 @@ public record StateTable(
         return List.copyOf(differences.values());
     }
 
-    /** Describes the differing fields of a page, such as {@code PTE writable; folio without dirty}. */
+    /** Describes the differing fields of a page on one kernel, such as {@code PTE writable; folio without dirty}. The fields are grouped by what they describe, such as the PTE or the folio.
+     *
+     * @param other the same page on the other kernel */
     private static String describe(PageReading page, PageReading other, List<PageField> fields) {
         StringJoiner text = new StringJoiner("; ");
         for (PageField.Group group : PageField.Group.values()) {
@@ -256,16 +266,18 @@ public record StateTable(
             if (differing.isEmpty()) {
                 continue;
             }
-            String own = words(page, differing);
+            String ownWords = words(page, differing);
             if (words(page, group.fields()).isEmpty()) {
+                // The whole group is absent on this kernel, as in "no folio".
                 text.add("no " + group.title());
-            } else if (own.isEmpty()) {
+            } else if (ownWords.isEmpty()) {
+                // The differing flags are set only on the other kernel, so name what is missing here.
                 text.add(group.title() + " without " + words(other, differing));
             } else {
-                // The words of the other groups, such as "data=1", say by themselves what they are about.
+                // A word such as "dirty" needs its group's title. A word such as "data=1" explains itself.
                 boolean needsGroupTitle =
                         group == PageField.Group.PTE || group == PageField.Group.FOLIO || group == PageField.Group.SLOT;
-                text.add(needsGroupTitle ? group.title() + " " + own : own);
+                text.add(needsGroupTitle ? group.title() + " " + ownWords : ownWords);
             }
         }
         return text.toString();

@@ -45,12 +45,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>A kernel selftest is compiled in a copy of the parts of the tree that selftests need.
  * </ul>
  *
- * <p>The script {@code user-program.sh} does the compiling in the sandbox, against the UAPI headers of the tree if
- * there is one. No built kernel is needed, so an error in the program shows before the long kernel build.
+ * <p>The script {@code user-program.sh} does the compiling in a sandbox, which limits the files that it can reach. It
+ * compiles against the UAPI headers of the tree if there is one. No built kernel is needed, so an error in the program
+ * shows before the long kernel build.
  *
  * @param setup provides the cross-compiler, the libc and the cache
  * @param linux the tree under test, or null
- * @param version the files that the patch series changes in that tree
+ * @param version the files that the patch series changes in that tree, with their new contents. The tree on disk is not
+ *     patched, so this overlay is applied to each file that is read
  */
 public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version, Progress progress) {
     /** The paths that are copied for {@code make headers}. A series that changes none reuses the cached headers. */
@@ -64,7 +66,10 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     /** The selftest headers that are copied for a user's C files. */
     private static final String PATHS_FOR_C_FILES =
             UserProgram.SELFTESTS + "kselftest.h " + UserProgram.SELFTESTS + "kselftest_harness.h";
-    /** A library or the dynamic loader in the output of readelf. The group is its file name. */
+    /**
+     * A library or the dynamic loader in the output of readelf, as in {@code Shared library: [libc.so.6]} or
+     * {@code interpreter: /lib/ld-linux-aarch64.so.1]}. Group 1 is the file name.
+     */
     private static final Pattern NEEDED_LIBRARY =
             Pattern.compile("(?:Shared library: \\[|interpreter: /lib/)([^]/]+)]");
     /** An error of the compiler or the linker. */
@@ -73,7 +78,9 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     /** The most lines of compiler output that are shown. */
     private static final int ERROR_LINES = 20;
 
-    /** A C file of pagetwin's that is linked with the user's C files. */
+    /**
+     * A C file that is linked with the user's C files, so that a program that dies of a fault still shows its output.
+     */
     private static final String RUNTIME = "user-runtime.c";
 
     /** The time limit for one step of the script. */
@@ -85,9 +92,11 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
      * @throws BadInput with the compiler's error, or if a file or a library is missing
      */
     public byte[] build(UserProgram program) {
+        // The new archive already holds the disk image that becomes the program's working directory.
         Cpio archive = setup.programArchive().directory("bin").directory("lib");
         String path = "bin/" + Directories.name(program.file()).replaceFirst("\\.c$", "");
         try (BuildCache builds = new BuildCache(setup.cache().root())) {
+            // TRASH is the part of the cache for temporary directories.
             Path scratch = builds.use(BuildCache.Kind.TRASH, "programs");
             boolean isSelftest = program.tree() != null;
             boolean needsCompiling = isSelftest || program.file().toString().endsWith(".c");
@@ -95,12 +104,13 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
                 Directories.withTemporary(scratch, work -> archive.file(path, compile(program, builds, work)));
             } else {
                 archive.file(path, Files.readAllBytes(program.file()));
-                addLibraries(program.file(), program.file().toRealPath(), archive, new HashSet<>());
+                addLibraries(program.file(), /* object= */ program.file().toRealPath(), archive, /* added= */ new HashSet<>());
             }
         } catch (IOException e) {
             throw new BadInput(program.file() + ": cannot be built, " + Output.reason(e));
         }
-        // The guest reads its command from a file: the variables, the program and its arguments, each ended by a NUL.
+        // The guest reads its command from a file: the environment variables, the program and its arguments, each ended
+        // by a NUL.
         List<String> words = new ArrayList<>(program.environment());
         words.add("/" + path);
         words.addAll(program.arguments());
@@ -110,7 +120,8 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     }
 
     /**
-     * Writes a guest's initramfs, followed by the archive of {@link #build}, to a directory. Linux unpacks both.
+     * Copies a guest's initramfs into the directory {@code to}, appends the archive of {@link #build}, and returns the
+     * new file. Linux unpacks concatenated archives one after the other.
      *
      * @throws IOException if the file cannot be written
      */
@@ -125,7 +136,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         // The tree that supplies the UAPI headers: the tree under test, or else the selftest's tree.
         Path tree = linux == null ? selftestTree : linux;
         List<String> files;
-        progress.at("compiling " + program.name(), 0, 0);
+        progress.at("compiling " + program.name(), /* steps= */ 0, /* max= */ 0);
         if (selftestTree != null) {
             String file = program.file().toString();
             files = List.of(file);
@@ -143,7 +154,9 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         }
         // Without a tree there are no headers to add, so the script gets a directory that does not exist.
         Path headers = tree == null ? work.resolve("none") : installedHeaders(tree, builds);
-        return Files.readAllBytes(runStep(work, headers, selftestTree == null ? "file" : "selftest", files));
+        String step = selftestTree == null ? "file" : "selftest";
+        Path binary = runStep(work, headers, step, files);
+        return Files.readAllBytes(binary);
     }
 
     /**
@@ -179,6 +192,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
 
     /** Returns the directory with a tree's UAPI headers. It runs {@code make headers}, unless the result is cached. */
     private Path installedHeaders(Path tree, BuildCache builds) throws IOException {
+        // The key in the cache covers all that affects the headers: the script, and each source file with its content.
         StringBuilder key = new StringBuilder(script());
         for (String path : listSources(tree, PATHS_FOR_HEADERS)) {
             key.append(Digest.of(path, read(tree, path).toString()));
@@ -205,15 +219,18 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
      * Runs one step of user-program.sh in the sandbox, and returns the file or directory that it made. A symbolic link
      * is refused as a result, since it could lead out of the sandbox.
      *
-     * @param step {@code headers}, {@code selftest} or {@code file}
-     * @param files the C files to compile; for {@code headers}, only the name of the step in an error message
+     * @param step {@code headers} to install the UAPI headers, {@code selftest} to compile a selftest, or {@code file}
+     *     to compile a user's C files
+     * @param files the C files to compile. The step {@code headers} has no files, and uses this list only as its name
+     *     in an error message
      * @throws BadInput with the compiler's errors
      */
     private Path runStep(Path work, Path headers, String step, List<String> files) {
         String file = String.join(" ", files);
         Toolchain tools = setup.toolchain();
         Path libc = setup.libc();
-        progress.at(step.equals("headers") ? "installing the headers" : "compiling " + file, 0, 0);
+        progress.at(step.equals("headers") ? "installing the headers" : "compiling " + file, /* steps= */ 0, /* max= */ 0);
+        // The script may run the compiler and the host's tools, read the libc and the headers, and write only to work.
         Sandbox sandbox =
                 HostTools.visibleIn(tools.sandbox()).reading(libc, headers).writing(work);
         // The second "sh" is the script's $0, and its arguments follow.
@@ -230,6 +247,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         }
         boolean mayLackSourceFile = step.equals("file") && result.err().contains("undefined reference");
         String advice = mayLackSourceFile ? "; quote all C files of a program together, as in 'main.c util.c'" : "";
+        // Remove the temporary directory from the paths in the compiler's messages.
         throw compileError(
                 file + ": does not compile" + advice,
                 result.err().replace(work + "/src/", "").lines().toList());
@@ -243,7 +261,10 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
                 .toList());
     }
 
-    /** Returns the series' changes if this is the tree under test. A selftest may also come from another tree. */
+    /**
+     * Returns the series' changes if {@code tree} is the tree under test. A selftest may come from another tree, which
+     * gets no changes.
+     */
     private Overlay overlay(Path tree) throws IOException {
         return linux != null && Files.isSameFile(linux, tree) ? version : Overlay.NONE;
     }
@@ -254,8 +275,9 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     }
 
     /**
-     * Lists the sources at or below some paths, which are separated by spaces. The order is reversed, so that a
-     * symbolic link comes after the paths below it, and {@link #copyFromTree} never writes through a link.
+     * Lists the sources at or below some paths, which are separated by spaces. The paths are sorted in reverse, so that
+     * {@code a/b} comes before {@code a}. If {@code a} is a symbolic link, {@link #copyFromTree} thus writes
+     * {@code a/b} before the link exists, and never writes through a link to a place outside the work directory.
      */
     private Set<String> listSources(Path tree, String paths) throws IOException {
         Set<String> found = new TreeSet<>(Comparator.<String>reverseOrder());
@@ -263,6 +285,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
             Path start = tree.resolve(root);
             List<Path> onDisk = Files.isRegularFile(start) ? List.of(start) : Directories.files(start);
             onDisk.forEach(file -> found.add(tree.relativize(file).toString()));
+            // The series may add files that are not on disk.
             for (String path : overlay(tree).files().keySet()) {
                 if (Path.of(path).startsWith(root)) {
                     found.add(path);
@@ -291,13 +314,15 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
      * Adds the shared libraries that an ELF object needs to the archive, and recursively their libraries. A library is
      * taken from the program's directory, or else from the fetched libc.
      *
+     * @param program the user's binary
+     * @param object the ELF file to inspect: the binary itself, or a library that it needs
      * @param added the names of the libraries that the archive already has
      */
     private void addLibraries(Path program, Path object, Cpio archive, Set<String> added) throws IOException {
         // Print the dynamic section (-d) and the program headers (-l), in wide lines (-W).
         Subprocess.Result headers =
                 setup.toolchain().run(Directories.parent(object), "readelf", "-Wdl", object.toString());
-        // readelf exits with 0 on a file that is cut short.
+        // readelf exits with 0 on a file that is cut short, so its messages must be checked too.
         if (!headers.succeeded() || headers.err().contains("Error:")) {
             throw new BadInput(object + ": is damaged, or no arm64 binary; " + headers.errorLine());
         }
