@@ -21,8 +21,19 @@ import java.util.function.Consumer;
  * kind. For example, {@link #pteSlot} requires a swap entry.
  *
  * <p>The checker reads the implementation's state through this class, to compare it with the specification's.
+ *
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. The machine has at most one
+ * file, a shmem file. A page has one memory tag for each <em>granule</em>. Two arm64 features need a word:
+ *
+ * <ul>
+ *   <li>The PTEs of a <em>contpte block</em> share one TLB entry, and hardware may set the young or dirty bit in any of
+ *       them.
+ *   <li>With <em>dynamic tag storage</em>, the tags of a page lie in a <em>tag storage block</em>, a group of frames
+ *       that can also hold data. The block must be <em>reserved</em> for the page first.
+ * </ul>
  */
 public final class KernelView {
+    /** The kernel's state, with one field for each subsystem. */
     private final Core k;
 
     KernelView(Core k) {
@@ -58,6 +69,7 @@ public final class KernelView {
         return VmaFlags.mte(k.mms.vma(mm, va));
     }
 
+    /** Whether the VMA is mlocked ({@code VM_LOCKED}). */
     public boolean vmaLocked(int mm, @VpnNo int va) {
         return VmaFlags.locked(k.mms.vma(mm, va));
     }
@@ -75,7 +87,7 @@ public final class KernelView {
         return k.mms.offset(mm, va);
     }
 
-    /** The PTE value; 0 for {@code pte_none}. */
+    /** The PTE, with the young and dirty bits of its whole contpte block; 0 for {@code pte_none}. */
     public long pte(int mm, @VpnNo int va) {
         return k.mms.pte(mm, va);
     }
@@ -144,6 +156,7 @@ public final class KernelView {
 
     // ---- frames
 
+    /** Whether the frame is free. */
     public boolean free(@PfnNo int pfn) {
         return k.frames.isFree(pfn);
     }
@@ -158,7 +171,7 @@ public final class KernelView {
         return k.frames.order(pfn);
     }
 
-    /** The code path that isolated and locked the folio. */
+    /** Which kernel path, such as reclaim or migration, holds the folio lock. This only reads the lock. */
     public FolioLock lock(@PfnNo int pfn) {
         return k.frames.lock(pfn);
     }
@@ -206,6 +219,7 @@ public final class KernelView {
         return k.frames.anonExclusive(pfn);
     }
 
+    /** The page's data. One value, 0 to 15, stands for the whole page. */
     public int data(@PfnNo int pfn) {
         return k.frames.data(pfn);
     }
@@ -235,7 +249,7 @@ public final class KernelView {
         k.tagAccess.readTags(pfn, packed);
     }
 
-    /** The raw tag memory of a granule. */
+    /** What the hardware's tag memory holds for a granule, even if the page is untagged or free. */
     public int tagMemory(@PfnNo int pfn, int granule) {
         return k.frames.tag(pfn, granule);
     }
@@ -286,10 +300,11 @@ public final class KernelView {
         return k.swap.data(slot);
     }
 
-    // ---- saved tags
+    // ---- saved tags: the copy of a page's tags that is kept while the page is in swap
 
     /**
-     * Reads the saved tags that a swap-in fault would restore if the page were not in memory.
+     * Reads the saved tags that a swap-in fault would restore if the page were not in memory. An architecture
+     * may keep saved tags by slot or by address, so the caller passes both if it can.
      *
      * @param mm the address space of a swap entry for the slot, or -1
      * @param va the virtual page of that swap entry, or -1
@@ -305,7 +320,10 @@ public final class KernelView {
         return k.arch.expectedFileTags(offset, slot, tagsOut);
     }
 
-    /** Describes each leak of tag storage, in a deterministic order. */
+    /**
+     * Passes {@code report} a description of each leak, such as saved tags that nothing needs any more. Asks each part
+     * of the kernel that can hold tags, in a fixed order.
+     */
     public void leakedTags(Consumer<String> report) {
         k.designState.leakedTags(report);
         k.storage.leakedTags(report);

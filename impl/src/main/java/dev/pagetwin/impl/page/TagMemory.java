@@ -8,18 +8,19 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * The raw tag memory of all frames, at 4 bits per granule. As on hardware, freed frames keep their tags. There are two
- * forms, and {@code TagMemoryTest} checks that they behave the same.
+ * The memory tags (MTE) of all page frames, at 4 bits per granule. As on hardware, freed frames keep their tags. There
+ * are two forms, and {@code TagMemoryTest} checks that they behave the same.
  *
  * <p>A small kernel keeps all tags in one <em>flat</em> array.
  *
- * <p>A large kernel stores only one tag for a <em>uniform</em> page, whose granules all have that tag. Any other page
+ * <p>That array would be too big for a large kernel, where most pages have the same tag throughout. So a large kernel
+ * stores only one tag for a <em>uniform</em> page, whose granules all have that tag. Any other page
  * has a <em>slab object</em>: a numbered piece of a large byte array (a <em>chunk</em>) with all its tags. The object
  * is allocated when a granule first gets a different tag. It is freed when a write of the whole page, or of its last
  * granule, leaves the page uniform. Free objects form a list, linked through their first bytes.
  */
 public final class TagMemory {
-    /** The maximum size of the flat array in bytes. */
+    /** The maximum size of the flat array in bytes. A kernel that needs more counts as large. */
     public static final int FLAT = 1 << 20;
 
     private static final int CHUNK_BYTES = 1 << 20;
@@ -43,7 +44,10 @@ public final class TagMemory {
     /** The packed tags of all frames in the flat form. Empty in a large kernel, which uses the fields below instead. */
     private final byte[] flat;
 
-    /** For each frame: the number of its slab object, or a negative {@link #uniformEntry} if the page is uniform. */
+    /**
+     * One <em>entry</em> for each frame. An entry of 0 or more is the number of the frame's slab object. A negative
+     * entry means that the page is uniform, and encodes its tag; see {@link #uniformEntry}.
+     */
     private final int[] objectOrTag;
 
     /** The packed tags of a uniform page, for each tag value. */
@@ -67,7 +71,7 @@ public final class TagMemory {
         granules = geometry.granules();
         tagBytes = geometry.tagBytes();
         frames = geometry.frames();
-        // A slab object must be large enough for its link.
+        // A free slab object must have room for its link to the next. If pages have too few tags for that, stay flat.
         isFlat = tagBytes < LINK_BYTES || (long) frames * tagBytes <= maxFlatBytes;
         flat = new byte[isFlat ? Math.multiplyExact(frames, tagBytes) : 0];
         objectOrTag = new int[isFlat ? 0 : frames];
@@ -78,13 +82,14 @@ public final class TagMemory {
                 NibbleTags.set(uniformPages[tag], /* base= */ 0, granule, tag);
             }
         }
+        // Round down to a power of two, so that an object number splits into chunk and index by shifting and masking.
         int objectsPerChunk = Integer.highestOneBit(Math.max(1, CHUNK_BYTES / tagBytes));
         chunkShift = Integer.numberOfTrailingZeros(objectsPerChunk);
     }
 
     /** The entry in {@link #objectOrTag} of a uniform page with this tag: -1 for tag 0, down to -16 for tag 15. */
     private static int uniformEntry(int tag) {
-        return ~tag;
+        return -1 - tag;
     }
 
     private static boolean isUniformEntry(int entry) {
@@ -93,7 +98,7 @@ public final class TagMemory {
 
     /** The tag of a {@link #uniformEntry}. */
     private static int tagOf(int entry) {
-        return ~entry;
+        return -1 - entry;
     }
 
     // ---- one granule
@@ -104,7 +109,7 @@ public final class TagMemory {
             return NibbleTags.get(flat, pfn * tagBytes, granule);
         }
         int entry = objectOrTag[pfn];
-        return isUniformEntry(entry) ? tagOf(entry) : NibbleTags.get(chunk(entry), offsetInChunk(entry), granule);
+        return isUniformEntry(entry) ? tagOf(entry) : NibbleTags.get(chunkOf(entry), offsetInChunk(entry), granule);
     }
 
     void set(@PfnNo int pfn, int granule, int tag) {
@@ -114,9 +119,10 @@ public final class TagMemory {
         } else if (objectOrTag[pfn] != uniformEntry(tag & TAG_MASK)) {
             // The page is not uniform with this tag already, so it needs a slab object.
             int object = initialisedObjectFor(pfn);
-            NibbleTags.set(chunk(object), offsetInChunk(object), granule, tag);
-            // The comparison reads the whole page, so look for a uniform page only after the last granule.
-            if (granule == granules - 1 && isUniform(chunk(object), offsetInChunk(object), tag & TAG_MASK)) {
+            NibbleTags.set(chunkOf(object), offsetInChunk(object), granule, tag);
+            // The page may have become uniform again. Testing that reads the whole page, so test only after a write to
+            // the last granule, which is where a loop over the page ends.
+            if (granule == granules - 1 && isUniform(chunkOf(object), offsetInChunk(object), tag & TAG_MASK)) {
                 makeUniform(pfn, tag & TAG_MASK);
             }
         }
@@ -133,7 +139,7 @@ public final class TagMemory {
         if (isUniformEntry(entry)) {
             System.arraycopy(uniformPages[tagOf(entry)], 0, packed, 0, tagBytes);
         } else {
-            System.arraycopy(chunk(entry), offsetInChunk(entry), packed, 0, tagBytes);
+            System.arraycopy(chunkOf(entry), offsetInChunk(entry), packed, 0, tagBytes);
         }
     }
 
@@ -144,7 +150,7 @@ public final class TagMemory {
             makeUniform(pfn, packed[0] & TAG_MASK);
         } else {
             int object = objectFor(pfn);
-            System.arraycopy(packed, 0, chunk(object), offsetInChunk(object), tagBytes);
+            System.arraycopy(packed, 0, chunkOf(object), offsetInChunk(object), tagBytes);
         }
     }
 
@@ -164,27 +170,29 @@ public final class TagMemory {
         } else if (to != from) {
             int object = objectFor(to);
             int source = objectOrTag[from];
-            System.arraycopy(chunk(source), offsetInChunk(source), chunk(object), offsetInChunk(object), tagBytes);
+            System.arraycopy(chunkOf(source), offsetInChunk(source), chunkOf(object), offsetInChunk(object), tagBytes);
         }
     }
 
     /** Sets all granules to one tag and frees the slab object. */
     private void makeUniform(@PfnNo int pfn, int tag) {
-        int object = objectOrTag[pfn];
+        int oldEntry = objectOrTag[pfn];
         objectOrTag[pfn] = uniformEntry(tag);
-        if (!isUniformEntry(object)) {
-            setNextFree(object, firstFreeObject);
-            firstFreeObject = object;
+        if (!isUniformEntry(oldEntry)) {
+            // The old entry is a slab object. Put it at the front of the free list.
+            setNextFree(oldEntry, firstFreeObject);
+            firstFreeObject = oldEntry;
         }
     }
 
+    /** Whether the packed tags of the page that begins at {@code packed[from]} all have this value. */
     private boolean isUniform(byte[] packed, int from, int tag) {
         return Arrays.equals(packed, from, from + tagBytes, uniformPages[tag], 0, tagBytes);
     }
 
     // ---- the slab
 
-    private byte[] chunk(int object) {
+    private byte[] chunkOf(int object) {
         return chunks[object >> chunkShift];
     }
 
@@ -193,17 +201,17 @@ public final class TagMemory {
         return indexInChunk * tagBytes;
     }
 
-    /** The frame's slab object, allocated and filled with its tags if needed. */
+    /** The frame's slab object. If the page was uniform, allocates an object and fills it with the page's tag. */
     private int initialisedObjectFor(@PfnNo int pfn) {
         int oldEntry = objectOrTag[pfn];
         int object = objectFor(pfn);
         if (isUniformEntry(oldEntry)) {
-            System.arraycopy(uniformPages[tagOf(oldEntry)], 0, chunk(object), offsetInChunk(object), tagBytes);
+            System.arraycopy(uniformPages[tagOf(oldEntry)], 0, chunkOf(object), offsetInChunk(object), tagBytes);
         }
         return object;
     }
 
-    /** The frame's slab object, allocated uninitialised if needed. */
+    /** The frame's slab object. If the page was uniform, allocates an object, which the caller must overwrite whole. */
     private int objectFor(@PfnNo int pfn) {
         if (isUniformEntry(objectOrTag[pfn])) {
             objectOrTag[pfn] = allocateObject();
@@ -223,7 +231,8 @@ public final class TagMemory {
         if (chunkIndex == chunks.length) {
             byte[][] grown = new byte[chunkIndex + 1][0];
             System.arraycopy(chunks, 0, grown, 0, chunkIndex);
-            grown[chunkIndex] = new byte[tagBytes << chunkShift];
+            int objectsPerChunk = 1 << chunkShift;
+            grown[chunkIndex] = new byte[objectsPerChunk * tagBytes];
             chunks = grown;
         }
         return object;
@@ -231,15 +240,16 @@ public final class TagMemory {
 
     /** Stores the link of a free object in its first bytes, lowest byte first. */
     private void setNextFree(int object, int next) {
-        byte[] chunk = chunk(object);
+        byte[] chunk = chunkOf(object);
         int base = offsetInChunk(object);
         for (int i = 0; i < LINK_BYTES; i++) {
             chunk[base + i] = (byte) (next >>> (Byte.SIZE * i));
         }
     }
 
+    /** Reads the link that {@link #setNextFree} has stored: the next free object, or {@link #NO_OBJECT}. */
     private int nextFree(int object) {
-        byte[] chunk = chunk(object);
+        byte[] chunk = chunkOf(object);
         int base = offsetInChunk(object);
         int next = 0;
         for (int i = 0; i < LINK_BYTES; i++) {
@@ -250,7 +260,10 @@ public final class TagMemory {
 
     // ---- inspection
 
-    /** Describes an inconsistency in the slab, or returns an empty string. */
+    /**
+     * Checks that each slab object belongs to exactly one frame, or is on the free list exactly once. Describes the
+     * first violation, or returns an empty string.
+     */
     public String malformed() {
         boolean[] seen = new boolean[objectCount];
         int inUse = 0;
@@ -283,13 +296,13 @@ public final class TagMemory {
             out.put(flat);
             return;
         }
-        byte[] dense = new byte[Math.multiplyExact(frames, tagBytes)];
+        byte[] flatForm = new byte[Math.multiplyExact(frames, tagBytes)];
         byte[] packed = new byte[tagBytes];
         for (int pfn = 0; pfn < frames; pfn++) {
             read(Ids.pfn(pfn), packed);
-            System.arraycopy(packed, 0, dense, pfn * tagBytes, tagBytes);
+            System.arraycopy(packed, 0, flatForm, pfn * tagBytes, tagBytes);
         }
-        out.put(dense);
+        out.put(flatForm);
     }
 
     void load(Snapshot.Reader in) {
@@ -297,10 +310,10 @@ public final class TagMemory {
             in.get(flat);
             return;
         }
-        byte[] dense = new byte[Math.multiplyExact(frames, tagBytes)];
-        in.get(dense);
+        byte[] flatForm = new byte[Math.multiplyExact(frames, tagBytes)];
+        in.get(flatForm);
         for (int pfn = 0; pfn < frames; pfn++) {
-            write(Ids.pfn(pfn), Arrays.copyOfRange(dense, pfn * tagBytes, (pfn + 1) * tagBytes));
+            write(Ids.pfn(pfn), Arrays.copyOfRange(flatForm, pfn * tagBytes, (pfn + 1) * tagBytes));
         }
     }
 }

@@ -39,6 +39,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The <i>design</i> is the part of the kernel that manages memory tags, and may be a user's code. The
  * <i>monitors</i> are the specification's rules about a step's hardware events, such as PTE writes and TLB flushes.
  *
+ * <p>A step may come with a <i>race</i>: during the step, another simulated CPU accesses a page or holds a lock.
+ * <i>Saved tags</i> are the copy of a page's tags that is kept while the page is in swap. With <i>dynamic tag
+ * storage</i>, a block of frames holds either tags or data, and the checker tracks which cache lines of it are dirty.
+ *
  * <p>Many methods take the specification's state as {@code spec}. They need it for two reasons: the kernel does not
  * know which values user space expects to read, so that record is copied from {@code spec}; and {@link Abstraction}
  * tolerates a few invisible differences from it.
@@ -71,7 +75,7 @@ public final class Implementation {
     /** The check behind {@link #stall}. Created on first use. */
     private @Nullable LivenessCheck<Snapshot> liveness;
 
-    /** See {@link #raceOverlapped}. */
+    /** Whether the other CPU of the last race acted during the step, and not only after it. */
     private boolean overlapped;
 
     /** A state with its reference counts and leaked saved tags. */
@@ -105,11 +109,12 @@ public final class Implementation {
 
     /**
      * Runs a step, and returns its {@code ResultCode}. Cheaper than {@link #run}, because the hardware events are not
-     * decoded. If the design has locks of its own, their use is watched.
+     * decoded.
      *
      * @param binding calls the kernel's method for this kind of operation
      */
     long call(Binding binding, Op op) {
+        // If the design has locks of its own, run the step inside a guard that checks how the design uses them.
         StepGuard locks = ownProperties.locks();
         return locks == null ? callWithRace(binding, op) : locks.inStep(() -> callWithRace(binding, op));
     }
@@ -122,11 +127,15 @@ public final class Implementation {
             return binding.ask(kernel, op);
         }
         if (raced.race() instanceof LockRace busy) {
+            // Run the step while another CPU appears to hold a lock that the design tries to take.
             return BusyLock.during(busy, log.stepListener, () -> binding.ask(kernel, op));
         }
+        // The other CPU makes its access just before one of the step's reads or writes of a PTE. beforeWrite() and
+        // number() say which read or write.
         PteRace race = (PteRace) raced.race();
         OtherCpu otherCpu =
                 kernel.otherCpu(race.access(), race.mm().index(), race.va().index(), race.beforeWrite(), race.number());
+        // Start counting, to catch a step that loops for ever.
         HangDetector.begin(kernel.geometry());
         long resultCode = otherCpu.raceWith(() -> binding.ask(kernel, op));
         overlapped = otherCpu.overlapped();
@@ -158,8 +167,8 @@ public final class Implementation {
     }
 
     /**
-     * Sets the listener that {@link #run} tells when a step begins and ends. The exhaustive search and {@link #stall}
-     * try their steps without {@code run}.
+     * Sets the listener that is told when a step begins and ends. Only {@link #run} reports these two events. The
+     * exhaustive search and {@link #stall} use other methods, so the listener does not hear of the steps that they try.
      */
     public void setStepListener(StepListener listener) {
         log.stepListener = listener;
@@ -176,16 +185,17 @@ public final class Implementation {
     }
 
     /**
-     * Adds an event which says that the step has dropped the dirty bit of a racing store, so that a monitor reports the
-     * loss. The kernel cannot emit this event itself, because only a comparison of states shows the loss.
+     * Records that the other CPU of a race has stored to a page, but the step has left that page clean. The kernel
+     * cannot report this itself, because only a comparison of states shows it. The caller has made that comparison, and
+     * this method adds an event so that a monitor reports the loss.
      */
     void addLostDirtyBit() {
         events.add(0, new HardwareEvent.EndedClean());
     }
 
     /**
-     * Checks that all calls in progress can finish, and that teardown then frees everything; see {@link LivenessCheck}.
-     * Returns the problem, or null if there is none. The kernel's state is restored afterwards.
+     * Looks for a <i>stall</i>: a call in progress that cannot finish, or memory that is not freed when all processes
+     * exit. Returns null if there is none. The search runs steps on the kernel, and restores its state afterwards.
      */
     public @Nullable Stall stall() {
         LivenessCheck<Snapshot> check = liveness;
@@ -223,7 +233,10 @@ public final class Implementation {
         return new Observed(machine.equals(spec) ? spec : machine, abstraction.accounting(spec));
     }
 
-    /** The current state, with the tags that each allocated page really has. */
+    /**
+     * Like {@link #observe}, but each allocated page has the tags that it really has, even where a difference would be
+     * tolerated. The tags of free frames are left out.
+     */
     Observed observeActualTags(Machine spec) {
         if (matchesExactly(spec)) {
             return new Observed(spec, expectedCounts.accounting());
@@ -241,7 +254,9 @@ public final class Implementation {
         return abstraction.matchesExactly(spec, expectedCounts);
     }
 
-    /** Compares only which pages have dynamic tag storage, and which blocks hold it. */
+    /**
+     * A cheaper comparison, of dynamic tag storage only: which pages have storage, and how many pages use each block.
+     */
     boolean matchesTagStorage(Machine spec) {
         updateExpectedCounts(spec);
         return abstraction.matchesTagStorage(spec, expectedCounts);
@@ -267,6 +282,7 @@ public final class Implementation {
         if (observed.machine().equals(spec) && observed.accounting().equals(expected)) {
             return List.of();
         }
+        // ReportedMachine is the state in the form that reports show. TreeDiff compares two objects field by field.
         List<Difference> differences =
                 new ArrayList<>(TreeDiff.between(ReportedMachine.of(spec), ReportedMachine.of(observed.machine())));
         differences.addAll(TreeDiff.between(expected, observed.accounting()));
@@ -274,14 +290,16 @@ public final class Implementation {
     }
 
     /**
-     * The specification's state, updated with the implementation's choices where the specification allows several.
-     * Those choices are the dirty bits within a contpte block.
+     * The specification's state, with the implementation's extra dirty bits. On arm64, a <i>contpte block</i> of PTEs
+     * shares one TLB entry, so a write to one page may also make the other PTEs of its block dirty.
      */
     public Machine adopted(Machine spec) {
         return abstraction.adopted(spec);
     }
 
-    /** The state that the specification does not model. */
+    /**
+     * The state that the specification does not model, such as the stale tags of free frames, and dirty cache lines.
+     */
     public HiddenState hiddenState() {
         HiddenState hidden = abstraction.hiddenState();
         hidden.setDirtyLines(log.dirtyLines());
@@ -316,7 +334,7 @@ public final class Implementation {
         return kernel.tagAccess().allocations();
     }
 
-    /** The races that could matter to the last step. */
+    /** Finds the races that are worth trying with the last step, from the PTEs that the step has written. */
     public RaceWindows raceWindows() {
         return new RaceWindows(bounds, abstraction, log.pteWrites());
     }

@@ -26,11 +26,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The specification leaves some choices to the <em>design</em>, the scheme for managing memory tags, such as when it
  * restores tags. If the design makes another legal choice than the reference implementation, the specification
- * <em>adopts</em> it: the next step starts from the state that the design has chosen.
+ * <em>adopts</em> it: the next step starts from the state that the design has chosen. The <em>reference
+ * implementation</em> is pagetwin's own kernel with its default design.
+ *
+ * <p>A step is an {@link Op}. It may be wrapped in a {@code Raced}, which adds a <em>race</em>: an action of another
+ * CPU in the middle of the step.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public final class Twin {
-    /** The design under test; null if the caller has booted the kernel. */
+    /** The design under test; null if the caller has supplied a booted kernel instead of a design. */
     private final @Nullable Design design;
 
     /** What is compared after each step. */
@@ -95,11 +99,11 @@ public final class Twin {
     }
 
     /**
-     * Boots a design. A hang, or a crash in the reference implementation, becomes an {@link UnshrunkFailure}: a failure
-     * without steps that could be shrunk.
+     * Boots a design. A hang, or a crash in the reference implementation, becomes an {@link UnshrunkFailure}. The steps
+     * of a failure are normally shrunk to a minimal example, but a failure at boot has no steps.
      */
     private static Implementation boot(Bounds bounds, Design design, Compare compare) {
-        // Tell the watchdog what to throw if the boot never returns.
+        // Tell the watchdog what to throw if the boot never returns. "loop" is the method in which the boot is stuck.
         Watchdog.follow(loop -> {
             throw UnshrunkFailure.atBoot(design, bounds, compare, Watchdog.hangIn(loop));
         });
@@ -179,7 +183,7 @@ public final class Twin {
     }
 
     /**
-     * Reports property coverage to the observer. Call once, at the end of a run.
+     * Tells the observer how well the run has exercised the invariants and monitors. Call once, at the end of a run.
      *
      * @hidden
      */
@@ -193,12 +197,12 @@ public final class Twin {
      * or null.
      *
      * @throws IllegalStateException if an earlier step diverged
-     * @throws Unsupported if the progress check reaches its limit of states
+     * @throws Unsupported if the check that every call can finish has too many states to search
      */
     public @Nullable Divergence step(Op op) {
         Op taken = beginStep(op);
         JudgedStep judged = checker.step(taken, machine, ops.size());
-        return reportConditions(finishStep(taken, judged));
+        return reportReachedConditions(finishStep(taken, judged));
     }
 
     /**
@@ -213,7 +217,7 @@ public final class Twin {
         }
         Op taken = beginStep(op);
         JudgedStep judged = shortcuts.stepQuickly(taken, machine, ops.size());
-        return reportConditions(finishStep(taken, judged));
+        return reportReachedConditions(finishStep(taken, judged));
     }
 
     /**
@@ -223,7 +227,8 @@ public final class Twin {
      */
     @Nullable
     Divergence stepBriefly(Op op) {
-        if (Raced.accessDuring(op) != null || Raced.without(op) instanceof Bulk) {
+        boolean racesWithAccess = Raced.accessDuring(op) != null;
+        if (racesWithAccess || Raced.without(op) instanceof Bulk) {
             return stepQuickly(op);
         }
         Op taken = beginStep(op);
@@ -233,7 +238,7 @@ public final class Twin {
     /** Judges the current state with every check. A divergence gets the number of the last step. */
     @Nullable
     Divergence checkState() {
-        return reportConditions(adopt(checker.judgeState(machine, ops.size())));
+        return reportReachedConditions(moveToState(checker.judgeState(machine, ops.size())));
     }
 
     /**
@@ -246,7 +251,9 @@ public final class Twin {
             throw new IllegalStateException("the run is over");
         }
         ops.add(op);
-        // A race needs a single step that the specification accepts, and a comparison of states to show its effect.
+        // A race is kept only under four conditions. The step without its race is not a bulk call. States are compared,
+        // since results would not show the effect. The other CPU can act in this state. And the specification accepts
+        // the step, in which case its guard returns null.
         boolean canRace = op instanceof Raced raced
                 && !(raced.alone() instanceof Bulk)
                 && compare != Compare.RESULTS
@@ -260,27 +267,28 @@ public final class Twin {
         Result result = judged.outcome().result();
         results.add(result);
         observer.stepped(machine, op, result);
+        // differs() means that the design has made another legal choice than the reference implementation.
         if (judged.differs()) {
             observer.differed(op);
         }
-        return adopt(judged);
+        return moveToState(judged);
     }
 
-    /** Makes the judged state the current one. Returns the failure, or null. */
-    private @Nullable Divergence adopt(JudgedStep judged) {
+    /** Makes the state after a judged step the current state. Returns the failure of that step, or null. */
+    private @Nullable Divergence moveToState(JudgedStep judged) {
         machine = judged.outcome().machine();
         hasAdopted |= judged.differs();
         divergence = judged.divergence();
+        // Some monitors do not fail a step, but ask that a person reviews it. Pass their names on.
         oracle.reportReviews(observer);
         return judged.divergence();
     }
 
     /**
-     * Unless the step has failed, tells the observer which of the design's "sometimes" conditions hold now. These are
-     * situations that its author wants the search to reach at least once. Returns
-     * {@code failure} unchanged.
+     * A design's author can declare "sometimes" conditions: situations that the tests should reach at least once. Tells
+     * the observer which of these conditions hold now, unless the step has failed. Returns {@code failure} unchanged.
      */
-    private @Nullable Divergence reportConditions(@Nullable Divergence failure) {
+    private @Nullable Divergence reportReachedConditions(@Nullable Divergence failure) {
         if (failure == null) {
             impl.ownProperties().reached(machine).forEach(observer::sometimes);
         }

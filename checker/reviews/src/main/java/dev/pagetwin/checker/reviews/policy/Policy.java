@@ -18,8 +18,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the data frames is CMA that is not tag storage, here called <em>ordinary CMA</em>. As in {@code __rmqueue}, CMA is
  * tried first when it holds more than half of the free pages, and is the fallback otherwise.
  *
- * <p>A <em>block</em> is the unit in which tag storage is reserved, and is named by its first frame. An instance serves
- * one kernel.
+ * <p>Tag storage is divided into <em>blocks</em>, each named by its first frame. A block holds the tags of a fixed
+ * range of <em>data frames</em>, the frames outside tag storage. Before a page can be tagged, its block must be
+ * reserved, and any data in that block must be migrated away. A good policy makes such migrations rare.
+ *
+ * <p>To use a policy, boot one model kernel with {@link #paths}, and then call {@link #choose} before each allocation.
  */
 abstract class Policy {
     /** The filter that accepts every frame. */
@@ -72,12 +75,15 @@ abstract class Policy {
         return description;
     }
 
-    /** When tag storage is taken back from data use. */
+    /** When blocks are reserved for tags. By default, each block is reserved when a page first needs it. */
     public Claim claim() {
         return Claim.ON_DEMAND;
     }
 
-    /** Whether a tagged page may be allocated in tag storage, which violates the specification. */
+    /**
+     * Whether the policy lets a tagged page be allocated in a frame of tag storage. Such a frame has no storage for its
+     * own tags, so the specification forbids that.
+     */
     public boolean mayTagStorage() {
         return false;
     }
@@ -88,7 +94,10 @@ abstract class Policy {
     /** Chooses the frame for a page, without allocating it. {@code tagged} says whether its VMA is PROT_MTE. */
     public abstract Choice choose(boolean tagged);
 
-    /** The reference implementation's mm paths, with the page allocator hooked to update this policy's free lists. */
+    /**
+     * The code with which the kernel must boot: the standard memory management code, except that the page allocator
+     * also updates this policy's free lists. Booting with it attaches the policy to that kernel.
+     */
     public Paths paths() {
         return Paths.REFERENCE.with(PageAlloc.class, k -> {
             kernel = k;
@@ -98,7 +107,7 @@ abstract class Policy {
 
     /** The kernel's page allocator, extended to mirror each allocation and free in the policy's lists. */
     private final class TrackingAllocator extends PageAlloc {
-        /** Whether {@link #attachedKernel} has filled the lists. Until then there is nothing to update. */
+        /** Whether {@link #kernelWithListsFilled} has filled the lists. Until then there is nothing to update. */
         private boolean listsFilled;
 
         TrackingAllocator(Core k) {
@@ -129,12 +138,16 @@ abstract class Policy {
 
     // ---- the lists
 
-    /** Returns the kernel. The first call also fills the free lists with the frames that are free by then. */
-    private Core attachedKernel() {
+    /**
+     * Returns the kernel. The first call also fills the free lists. That cannot happen in {@link #paths}, where the
+     * kernel is still being constructed.
+     */
+    private Core kernelWithListsFilled() {
         Core k = kernel;
         if (k == null) {
             throw new IllegalStateException("the policy is not attached to a kernel");
         }
+        // k.pages is the page allocator.
         if (k.pages instanceof TrackingAllocator allocator && !allocator.listsFilled) {
             int frames = k.geometry.frames();
             ordinary = new FreeList(frames);
@@ -151,7 +164,8 @@ abstract class Policy {
     }
 
     /**
-     * Puts a free frame on its list. Tag storage goes to the head of the CMA list, because it was released to CMA last.
+     * Puts a free frame on its list. If tag storage shares the CMA list, it goes to the head of that list, because tag
+     * storage is the last memory that is released to CMA during boot.
      */
     private void addAtBoot(@PfnNo int frame) {
         if (isStorage(frame) && !keepsSeparate()) {
@@ -173,6 +187,7 @@ abstract class Policy {
         return kernel != null && kernel.storage.isStorage(frame);
     }
 
+    /** Whether a frame, which must not be tag storage, lies in ordinary CMA. */
     private boolean isCma(@PfnNo int frame) {
         return kernel != null && cmaStart(kernel) <= frame;
     }
@@ -186,26 +201,26 @@ abstract class Policy {
         return dataFrames - cmaFrames;
     }
 
-    // These three accessors call attachedKernel() so that the lists are filled.
+    // These three accessors call kernelWithListsFilled() so that the lists are filled.
 
     protected final FreeList ordinary() {
-        attachedKernel();
+        kernelWithListsFilled();
         return ordinary;
     }
 
     protected final FreeList cma() {
-        attachedKernel();
+        kernelWithListsFilled();
         return cma;
     }
 
     protected final FreeList storage() {
-        attachedKernel();
+        kernelWithListsFilled();
         return storage;
     }
 
     /** Whether a listed frame can be allocated: it neither holds tags nor is being emptied to hold tags. */
     protected final boolean isAvailable(@PfnNo int frame) {
-        return !attachedKernel().pages.unavailableForData(frame);
+        return !kernelWithListsFilled().pages.unavailableForData(frame);
     }
 
     // ---- choosing
@@ -216,8 +231,8 @@ abstract class Policy {
     }
 
     /**
-     * The first matching frame, trying the lists in order. The result counts as one frame scanned, however many frames
-     * the filter has skipped.
+     * The first available frame that passes the filter, trying the lists in order. The result counts as one frame
+     * scanned, however many frames were skipped.
      */
     protected final Choice firstFree(FrameFilter filter, FreeList... lists) {
         for (FreeList list : lists) {
@@ -233,6 +248,7 @@ abstract class Policy {
 
     /** Ordinary memory and CMA, in the order in which they are tried. */
     protected final FreeList[] ordinaryAndCma() {
+        // This is the rule of __rmqueue: CMA comes first if it has more than half of the free pages.
         boolean cmaFirst = countAvailable(cma()) > countAvailable(ordinary());
         return cmaFirst ? new FreeList[] {cma(), ordinary()} : new FreeList[] {ordinary(), cma()};
     }
@@ -248,8 +264,8 @@ abstract class Policy {
     // ---- migration targets
 
     /**
-     * Chooses a migration target ({@code alloc_migration_target}). A tagged page prefers a frame whose tag storage is
-     * ready. An untagged page prefers a frame outside tag storage.
+     * Chooses a migration target ({@code alloc_migration_target}). A tagged page prefers a frame that needs no
+     * further migration ({@link #isReady}). An untagged page prefers a frame outside tag storage.
      */
     public Choice target(boolean tagged) {
         if (tagged) {
@@ -260,7 +276,7 @@ abstract class Policy {
         return outsideStorage.refused() ? firstFree(ANY_FRAME, storage(), cma()) : outsideStorage;
     }
 
-    /** The free lists for tagged allocations. */
+    /** The free lists from which a tagged page may be allocated, in the order in which they are tried. */
     protected FreeList[] taggable() {
         return ordinaryAndCma();
     }
@@ -268,33 +284,34 @@ abstract class Policy {
     /** Whether a page in this frame can be tagged without migration: its block holds tags already, or holds no data. */
     protected final boolean isReady(@PfnNo int frame) {
         if (isStorage(frame)) {
+            // A frame of tag storage cannot be tagged itself.
             return false;
         }
         @PfnNo int block = blockOf(frame);
-        return holdsTags(block) || attachedKernel().storage.empty(block);
+        return holdsTags(block) || kernelWithListsFilled().storage.empty(block);
     }
 
-    /** The tag block that covers a data frame, or that contains a tag storage frame. */
+    /** For a data frame, the block that holds its tags. For a frame of tag storage, the block of which it is a part. */
     protected final @PfnNo int blockOf(@PfnNo int frame) {
         if (isStorage(frame)) {
-            return attachedKernel().storage.blockAround(frame);
+            return kernelWithListsFilled().storage.blockAround(frame);
         }
         // With no block to start after, nextBlock returns the frame's first block.
-        return attachedKernel().storage.nextBlock(frame, Ids.NO_PFN);
+        return kernelWithListsFilled().storage.nextBlock(frame, Ids.NO_PFN);
     }
 
-    /** Whether the block is in use for tags. */
+    /** Whether the block is in use for tags, which means that at least one page has reserved it. */
     protected final boolean holdsTags(@PfnNo int block) {
-        return attachedKernel().storage.users(block) > 0;
+        return kernelWithListsFilled().storage.users(block) > 0;
     }
 
     /** Whether the frame is free. */
     protected final boolean isFree(@PfnNo int frame) {
-        return attachedKernel().frames.isFree(frame);
+        return kernelWithListsFilled().frames.isFree(frame);
     }
 
     /** How many frames there are. */
     protected final int frames() {
-        return attachedKernel().geometry.frames();
+        return kernelWithListsFilled().geometry.frames();
     }
 }

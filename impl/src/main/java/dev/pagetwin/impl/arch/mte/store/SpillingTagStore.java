@@ -7,49 +7,63 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 import org.eclipse.collections.impl.set.mutable.primitive.LongHashSet;
 
 /**
- * Saved tags with a limit on the memory that they use. A <em>record</em> is the tags of one page. When the limit is
- * reached, the oldest records <em>spill</em> from an inner store to a file. Since restore cannot do I/O, a record must
- * be <em>staged</em> (prefetched) first. A staged record stays in memory, and does not count towards the limit if it is
- * also in the file.
+ * Keeps the memory tags of swapped-out pages, with a limit on the memory that they use. A <em>record</em> is the tags
+ * of one page, and its <em>key</em> is the page's swap entry. New records go to an inner store in memory. When the
+ * limit is reached, the oldest records <em>spill</em> to a file.
  *
- * <p>A write error fails the save and loses nothing. A read error is equivalent to a swap read error, which is not
- * modelled: it throws {@link UncheckedIOException}.
+ * <p>The kernel restores tags with {@link #get} at a point where it cannot do I/O. So it must first call {@link
+ * #stage}, which prefetches the record. The record then stays in memory until {@link #unstage} ends the prefetch.
  *
- * <p>A record's <em>key</em> is its swap entry. The index maps each key to a kind and a position. The kind, in the low
- * two bits, is one of:
+ * <p>{@link #index} maps each key to a long that holds a <em>kind</em> in its low two bits, and a <em>position</em>
+ * above them. The kind says where the record is, and what the position means.
  *
- * <ul>
- *   <li>{@link #MEMORY}: only in the inner store. The position is the record's place in the queue of records to spill.
- *   <li>{@link #FILE}: only in the file. The position is the record's place in the file.
- *   <li>{@link #STAGED}: in the file and also in the inner store. The position is the record's place in the file.
- * </ul>
+ * <p>A write error fails the save and loses nothing. A read error would amount to a failed swap read, which the model
+ * does not have, so it throws {@link UncheckedIOException}.
  */
 public final class SpillingTagStore implements SavedTagStore {
     private static final int KIND_BITS = 2;
     private static final int KIND_MASK = (1 << KIND_BITS) - 1;
-    private static final int MEMORY = 1;
-    private static final int FILE = 2;
-    private static final int STAGED = 3;
+
+    /** The kind of a record that is only in the inner store. Its position is its place in {@link #spillQueue}. */
+    private static final int IN_MEMORY = 1;
+
+    /** The kind of a record that is only in the file. Its position is its place in the file. */
+    private static final int IN_FILE = 2;
+
+    /**
+     * The kind of a record that is in the file, and is also prefetched into the inner store. Its position is its place
+     * in the file. It does not count towards the limit.
+     */
+    private static final int IN_BOTH = 3;
 
     /** What the index returns for a key that has no record. */
     private static final long ABSENT = 0;
 
+    private static final long WRITE_FAILED = -1;
+
     private final SavedTagStore inner;
+
+    /** The most records of kind {@link #IN_MEMORY} that may exist. */
     private final int limit;
+
     private final RecordFile file;
 
     /** Scratch buffer for a record on its way between memory and the file. */
     private final byte[] transferBuffer;
 
+    /** For each key, the kind and position of its record; see {@link #indexValue}. */
     private final SlotIndex index = new SlotIndex();
 
-    /** The keys of kind {@link #MEMORY}, oldest first. */
+    /** The keys of kind {@link #IN_MEMORY}, oldest first. */
     private final SaveOrder spillQueue = new SaveOrder();
 
     /** The positions in the file that were freed and can be reused. */
     private final LongArrayList holes = new LongArrayList();
 
-    /** The keys that are prefetched, whether or not they are in the file. */
+    /**
+     * The keys whose records must stay in memory. Such a record is {@link #IN_BOTH}, or is {@link #IN_MEMORY} if it has
+     * not spilled yet.
+     */
     private final LongHashSet staged = new LongHashSet();
 
     /** The size of the file in records, holes included. */
@@ -57,7 +71,7 @@ public final class SpillingTagStore implements SavedTagStore {
 
     /**
      * @param inner the in-memory store
-     * @param tagBytes the size of a page's packed tags
+     * @param tagBytes the size of a page's tags, at two tags to a byte
      * @param limit the number of records that may stay in memory
      */
     public SpillingTagStore(SavedTagStore inner, int tagBytes, int limit) {
@@ -86,6 +100,7 @@ public final class SpillingTagStore implements SavedTagStore {
 
     // ---- save
 
+    /** Saves a record, and spills older records to make room. Returns false if the record could not be saved. */
     @Override
     public boolean put(long key, byte[] packed) {
         while (!hasRoom() && spillQueue.size() > 0) {
@@ -102,50 +117,52 @@ public final class SpillingTagStore implements SavedTagStore {
     }
 
     private boolean putInMemory(long key, byte[] packed) {
+        // The key may have an older record, which this one replaces.
         dropStaged(key);
         if (!inner.put(key, packed)) {
             return false;
         }
         long queuePosition = spillQueue.add(key, index);
-        relocate(key, queuePosition, MEMORY);
+        relocate(key, queuePosition, IN_MEMORY);
         return true;
     }
 
     private boolean putInFile(long key, byte[] packed) {
         long position = write(packed);
-        if (position < 0) {
+        if (position == WRITE_FAILED) {
             return false;
         }
+        // Remove any older record of the key from memory.
         dropStaged(key);
         inner.remove(key);
-        relocate(key, position, FILE);
+        relocate(key, position, IN_FILE);
         return true;
     }
 
-    /** Writes saved tags to the file. Prefetched tags also stay in memory, but no longer count towards the limit. */
+    /** Moves a record to the file. A staged record also stays in memory. Returns false on a write error. */
     private boolean spill(long key) {
         inner.get(key, transferBuffer);
         long position = write(transferBuffer);
-        if (position < 0) {
+        if (position == WRITE_FAILED) {
             return false;
         }
         if (staged.contains(key)) {
-            relocate(key, position, STAGED);
+            relocate(key, position, IN_BOTH);
         } else {
             inner.remove(key);
-            relocate(key, position, FILE);
+            relocate(key, position, IN_FILE);
         }
         return true;
     }
 
-    /** Writes saved tags to the file, reusing a hole if possible. Returns the position, or -1 on error. */
+    /** Writes saved tags to the file, reusing a hole if possible. Returns the position, or {@link #WRITE_FAILED}. */
     private long write(byte[] tags) {
         boolean reusesHole = holes.notEmpty();
         long position = reusesHole ? holes.getLast() : fileSize;
         try {
             file.write(position, tags);
         } catch (IOException e) {
-            return -1;
+            return WRITE_FAILED;
         }
         if (reusesHole) {
             holes.removeAtIndex(holes.size() - 1);
@@ -163,7 +180,7 @@ public final class SpillingTagStore implements SavedTagStore {
 
     /** Frees the queue or file position in an index value. */
     private void freePosition(long value) {
-        if (kind(value) == MEMORY) {
+        if (kind(value) == IN_MEMORY) {
             spillQueue.remove(position(value));
         } else if (value != ABSENT) {
             holes.add(position(value));
@@ -172,16 +189,21 @@ public final class SpillingTagStore implements SavedTagStore {
 
     // ---- restore
 
+    /** Reads a record without I/O. Returns false if it is not in memory, even if it is in the file. */
     @Override
     public boolean get(long key, byte[] packedOut) {
         return inner.get(key, packedOut);
     }
 
-    /** @throws UncheckedIOException if the tags are in the spill file, and it cannot be read */
+    /**
+     * Like {@link #get}, but also reads from the file. Does not prefetch the record.
+     *
+     * @throws UncheckedIOException if the tags are in the spill file, and it cannot be read
+     */
     @Override
     public boolean read(long key, byte[] packedOut) {
         long value = index.get(key);
-        if (kind(value) != FILE) {
+        if (kind(value) != IN_FILE) {
             return inner.get(key, packedOut);
         }
         readFile(position(value), packedOut);
@@ -196,20 +218,25 @@ public final class SpillingTagStore implements SavedTagStore {
         }
     }
 
-    /** @throws UncheckedIOException if the tags are in the spill file, and it cannot be read */
+    /**
+     * Brings the record into memory, if the key has one, and keeps it there.
+     *
+     * @throws UncheckedIOException if the tags are in the spill file, and it cannot be read
+     */
     @Override
     public void stage(long key) {
         long value = index.get(key);
-        if (kind(value) == FILE) {
+        if (kind(value) == IN_FILE) {
             readFile(position(value), transferBuffer);
             inner.put(key, transferBuffer);
-            index.put(key, indexValue(position(value), STAGED));
+            index.put(key, indexValue(position(value), IN_BOTH));
         }
         if (value != ABSENT) {
             staged.add(key);
         }
     }
 
+    /** Ends the prefetch of each key that is no longer {@code needed}. Returns how many keys remain staged. */
     @Override
     public int unstage(LongPredicate needed) {
         for (long key : staged.toArray()) {
@@ -224,9 +251,9 @@ public final class SpillingTagStore implements SavedTagStore {
     private void dropStaged(long key) {
         staged.remove(key);
         long value = index.get(key);
-        if (kind(value) == STAGED) {
+        if (kind(value) == IN_BOTH) {
             inner.remove(key);
-            index.put(key, indexValue(position(value), FILE));
+            index.put(key, indexValue(position(value), IN_FILE));
         }
     }
 
@@ -262,31 +289,39 @@ public final class SpillingTagStore implements SavedTagStore {
         return index.size();
     }
 
+    /** The number of nodes that the two indexes have allocated. */
     @Override
     public int indexNodes() {
         return index.nodes() + inner.indexNodes();
     }
 
-    /** A record that is both in the file and staged counts once. */
+    /** The number of records that take up space in memory or in the file. A record that is in both counts once. */
     @Override
     public int allocated() {
         int inFile = (int) fileSize - holes.size();
-        int inBoth = staged.count(key -> kind(index.get(key)) == STAGED);
+        int inBoth = staged.count(key -> kind(index.get(key)) == IN_BOTH);
         return inner.allocated() + inFile - inBoth;
     }
 
     /**
-     * A queue of the keys in memory, in a ring buffer whose size is a power of two. It holds the positions from
-     * {@code first} up to {@code next}, exclusive. A key that is removed from the middle leaves a gap.
+     * A queue of the keys in memory, oldest first, in a ring buffer whose size is a power of two. Each added key gets
+     * the next position, and positions grow without wrapping around. A key that is removed from the middle leaves a
+     * gap, so that the other keys keep their positions.
      */
     private static final class SaveOrder {
         private static final long GAP = -1;
         private long[] keys = new long[16];
+
+        /** The position of the oldest key. */
         private long first;
+
+        /** The position that the next key will get. */
         private long next;
+
+        /** The number of keys, without the gaps. */
         private int size;
 
-        /** Appends a key and returns its position. */
+        /** Appends a key and returns its position. If other keys must move to make room, updates {@code index}. */
         long add(long key, SlotIndex index) {
             if (next - first == keys.length) {
                 compact(index);
@@ -310,7 +345,7 @@ public final class SpillingTagStore implements SavedTagStore {
             for (long position = first; position < next; position++) {
                 long key = keys[at(position)];
                 if (key != GAP) {
-                    index.put(key, indexValue(kept, MEMORY));
+                    index.put(key, indexValue(kept, IN_MEMORY));
                     compacted[kept++] = key;
                 }
             }
@@ -322,6 +357,7 @@ public final class SpillingTagStore implements SavedTagStore {
         void remove(long position) {
             keys[at(position)] = GAP;
             size--;
+            // Skip the gaps at the front, so that "first" is the position of a key again.
             while (first < next && keys[at(first)] == GAP) {
                 first++;
             }

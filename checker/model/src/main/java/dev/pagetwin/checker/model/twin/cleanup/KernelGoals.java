@@ -71,8 +71,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>{@code m} is the specification's state, {@code mm} a process, and {@code va} a virtual page.
  *   <li>{@code new SwapIn.Lookup(mm, va)} and its like only describe a step. They run nothing.
- *   <li>A step's arguments also decide its luck: {@code OK} lets an allocation within the step succeed, and
- *       {@code busy = false} means that no passing reference to the page gets in the way.
+ *   <li>A step's arguments also decide its outcome: {@code OK} lets an allocation within the step succeed, and
+ *       {@code busy = false} means that no other task holds a transient reference to the page.
  *   <li>{@link #first} returns the first of some steps that is enabled, or null. {@link #withFrames} finds free frames
  *       for a step.
  * </ul>

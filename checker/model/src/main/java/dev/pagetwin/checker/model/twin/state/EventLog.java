@@ -26,24 +26,36 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  * <p>For speed, an event is stored as five numbers: its type and four arguments. Only {@link #decode()} turns these
  * into {@link HardwareEvent} objects. Many steps have the same numbers, so an exhaustive search uses them as a cache
  * key, and decodes and judges each distinct log once.
+ *
+ * <p>Two kinds of block occur here. A <i>contpte block</i> is an aligned group of PTEs that arm64 can <i>fold</i> into
+ * one TLB entry. A <i>storage block</i> is a group of frames that holds either the tags of other pages or data, on a
+ * machine with <i>dynamic tag storage</i>. In a <i>race</i>, a second simulated CPU accesses a page or reads a PTE in
+ * the middle of the step.
  */
 public final class EventLog implements HardwareListener {
-    /**
-     * The types of event. The listener method of the same name shows the arguments of each. Booleans are 0 or 1, and
-     * unused arguments are 0. In BLOCK_RESERVED and BLOCK_RELEASED, "block" means a block of dynamic tag storage: a
-     * group of frames that holds either tags or data.
-     */
+    /** The types of event, each with its arguments. Booleans are 0 or 1, and unused arguments are 0. */
     private enum EventType {
+        /** A frame was allocated: PFN. */
         ALLOCATED,
+        /** All tags of a page were written: PFN. */
         TAGS_WRITTEN,
+        /** {@code PG_mte_tagged} was set: PFN. */
         FLAG_SET,
+        /** Tags were written for a page that has no storage block reserved: PFN. */
         TAGS_WRITTEN_WITHOUT_STORAGE,
+        /** A storage block begins to hold tags: its first PFN, and whether dirty data of it is still cached. */
         BLOCK_RESERVED,
+        /** A storage block is free for data: its first PFN, and a page whose dirty tags are still cached, or -1. */
         BLOCK_RELEASED,
+        /** The kernel has called {@code might_sleep}: whether it was in atomic context. */
         MIGHT_SLEEP,
+        /** A PTE was written: mm, virtual page, old PTE, new PTE. */
         PTE_WRITTEN,
+        /** A PMD was written: mm, first virtual page, old value, new value. */
         PMD_WRITTEN,
+        /** A TLB flush on all CPUs: mm, first and last virtual page, and whether devices were flushed too. */
         FLUSHED,
+        /** A TLB flush that leaves out the other CPU: mm, first and last virtual page. */
         FLUSHED_LOCALLY
     }
 
@@ -54,7 +66,7 @@ public final class EventLog implements HardwareListener {
     private static final int BASE_EVENT_LIMIT = 1_000_000;
     private static final int EVENTS_PER_PAGE_OR_PTE = 100;
 
-    /** All CPUs and devices that can cache a translation. */
+    /** An <i>agent</i> is something with a TLB: this CPU, the other CPU, or a device. */
     private static final Set<Agent> ALL_AGENTS = Set.of(Agent.values());
 
     private static final Set<Agent> ALL_CPUS = Set.of(Agent.CPU, Agent.OTHER_CPU);
@@ -72,8 +84,8 @@ public final class EventLog implements HardwareListener {
     private final LongArrayList log = new LongArrayList();
 
     /**
-     * What another CPU did during the step. These events are kept apart from {@link #log}, because they differ for each
-     * moment of a race and would spoil the cache key.
+     * What the other CPU did during the step. These events are kept out of {@link #log}. A search tries the same race
+     * at many moments, and the log should be the same cache key for all of them.
      */
     private final List<HardwareEvent> raceEvents = new ArrayList<>();
 
@@ -121,21 +133,22 @@ public final class EventLog implements HardwareListener {
         return events;
     }
 
-    /** The events in order, then the current state of each contpte block that they wrote. */
+    /**
+     * The events in order. They are followed by one more event for each contpte block in which a PTE was written. That
+     * event describes the block's present state, so that a monitor can check that the block is consistent.
+     */
     public List<HardwareEvent> decode() {
         List<HardwareEvent> events = new ArrayList<>();
         List<HardwareEvent> blocks = new ArrayList<>();
         Set<Integer> blocksSeen = new HashSet<>();
         for (int at = 0; at < log.size(); at += EVENT_WORDS) {
-            HardwareEvent event = decode(at);
+            HardwareEvent event = decodeEventAt(at);
             events.add(event);
-            // Add each contpte block once. Only an implementation that folds PTEs has such blocks. An event for several
-            // pages is the write of a PMD, which belongs to no block.
-            if (abstraction.folds()
-                    && event instanceof HardwareEvent.PteWritten written
-                    && written.pages() == 1
-                    && blocksSeen.add(blockNumber(written))) {
-                HardwareEvent block = abstraction.block(written);
+            // An event for several pages is the write of a PMD, which belongs to no contpte block.
+            if (abstraction.folds() && event instanceof HardwareEvent.PteWritten written && written.pages() == 1) {
+                boolean isFirstWriteToBlock = blocksSeen.add(blockNumber(written));
+                // The block is null too if its process has exited.
+                HardwareEvent block = isFirstWriteToBlock ? abstraction.block(written) : null;
                 if (block != null) {
                     blocks.add(block);
                 }
@@ -188,8 +201,8 @@ public final class EventLog implements HardwareListener {
         }
     }
 
-    /** Decodes the event that begins at this index of the log. */
-    private HardwareEvent decode(int at) {
+    /** Decodes the event that begins at this index of the log. {@link EventType} lists its four arguments. */
+    private HardwareEvent decodeEventAt(int at) {
         int first = (int) log.get(at + 1);
         int second = (int) log.get(at + 2);
         long third = log.get(at + 3);
@@ -211,6 +224,7 @@ public final class EventLog implements HardwareListener {
             case MIGHT_SLEEP -> new HardwareEvent.MightSleep(/* atomic= */ first == 1);
             case PTE_WRITTEN, PMD_WRITTEN -> {
                 int pages = type == EventType.PMD_WRITTEN ? 1 << bounds.order() : 1;
+                // A translation is a decoded PTE, and is null if the PTE is invalid.
                 HardwareEvent.Translation before = Abstraction.translation(bounds, third);
                 HardwareEvent.Translation after = Abstraction.translation(bounds, fourth);
                 yield new HardwareEvent.PteWritten(MmId.of(first), Va.of(second), pages, before, after);
@@ -323,6 +337,7 @@ public final class EventLog implements HardwareListener {
 
     @Override
     public void marked(int mm, int va, boolean dirty, long now) {
+        // Hardware has made a PTE young, and perhaps dirty. "now" is the new PTE.
         raceEvents.add(new HardwareEvent.Marked(Va.of(va), dirty, PteCodec.isCont(now)));
         stepListener.hardwareMarks(MmId.of(mm), Va.of(va), dirty);
     }
@@ -337,6 +352,7 @@ public final class EventLog implements HardwareListener {
 
     @Override
     public void readLockless(int va, long pte) {
+        // The lockless reader has returned this PTE.
         if (PteCodec.isValid(pte)) {
             raceEvents.add(new HardwareEvent.ReadLockless(Va.of(va), Abstraction.validTranslation(bounds, pte)));
         }
@@ -355,6 +371,7 @@ public final class EventLog implements HardwareListener {
     @Override
     public void load(Snapshot.Reader in) {
         dirtyLines.load(in);
+        // A search goes back to a snapshot between the steps that it tries, so start counting anew.
         eventsOfStep = 0;
     }
 }
