@@ -24,14 +24,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Every breach has a page table store at its centre. The report lists that store and the events around it (a flush
  * that falls short, the reuse of a frame, the return to user space) in numbered order. Each event has its description,
  * a line with the page table entry after it, a line with the translations that a TLB may then hold, and its kernel
- * stack.
+ * stack. For example, without the stack:
+ *
+ * <pre>
+ * 1. a store clears the PTE of 0x1000 in ASID 2
+ *    page table: nothing; was frame 0x4a2 dirty
+ *    TLB may hold: frame 0x4a2 dirty
+ * </pre>
  *
  * <p>A <i>shortfall</i> is the reason why a flush has not removed the old translation. In Arm's terms, a TLBI is the
  * instruction that invalidates TLB entries, a DSB is the barrier that waits for it, and an ASID names an address space.
+ * A <i>walk cache</i> is the part of a TLB that holds upper page table entries. A <i>frame</i> is a physical page, and
+ * <i>tags</i> are its MTE memory tags.
  *
  * <p>{@code breach.store()} is the central store, with the entry before it in {@code was()} and the entry after it in
- * {@code now()}. Null stands for an invalid entry. {@code breach.other()} is the second event that takes part in the
- * breach, such as the reuse of the frame.
+ * {@code now()}. Null stands for an invalid entry. {@code breach.other()} is the event that came too early or too late
+ * for the store, such as the reuse of the frame; it may be null. {@code breach.shortfall()} is null if the broken rule
+ * is not about flushes. {@code breach.flush()} is the TLBI that came closest to removing the old translation, or null
+ * if there was no TLBI.
  */
 public final class BreachReport {
     // The positions in a recorded stack.
@@ -43,12 +53,16 @@ public final class BreachReport {
     private static final String TABLE = "   page table: ";
     private static final String TLB = "   TLB may hold: ";
 
-    /** The three lines of an event. The groups are its description, the page table entry and the TLB's contents. */
+    /**
+     * Matches the three lines of an event in a finished report, for {@link #events}. The groups are its description,
+     * the page table entry and the TLB's contents.
+     */
     private static final Pattern EVENT = Pattern.compile("(?m)^\\d+\\. (.*)\n" + TABLE + "(.*)\n" + TLB + "(.*)");
 
     /**
      * One event of a report, and the state after it.
      *
+     * @param what the description of the event
      * @param table the translation in the page table
      * @param tlb the translations that a TLB may hold
      */
@@ -88,22 +102,25 @@ public final class BreachReport {
     /** Returns the failure for a breach. Its title has the rule, and the function that made the wrong store. */
     static Failure of(Breach breach, Function<MmuEvent, MmuTrace.Origin> origins, Symbols symbols) {
         BreachReport report = new BreachReport(breach, origins, symbols);
-        MmuTrace.Origin store = origins.apply(breach.store());
+        MmuTrace.Origin storeOrigin = origins.apply(breach.store());
         MmuEvent other = breach.other();
-        int otherCall = other == null ? store.call() : origins.apply(other).call();
-        // The failure belongs to the later of the two calls. Call 0 means that an event lies outside the program's
-        // calls, and then the call of the other event counts.
-        boolean isOutsideCalls = otherCall == 0 || store.call() == 0;
-        int call = isOutsideCalls ? otherCall : Math.max(otherCall, store.call());
+        int otherCall = other == null ? storeOrigin.call() : origins.apply(other).call();
+        // The failure belongs to the later of the two events' calls. The call number 0 means that an event lies outside
+        // the program's calls. If either number is 0, the call of the second event, otherCall, counts.
+        boolean isOutsideCalls = otherCall == 0 || storeOrigin.call() == 0;
+        int call = isOutsideCalls ? otherCall : Math.max(otherCall, storeOrigin.call());
         return Failure.ofBreach(
                 breach.rule().title(),
-                symbols.function(store.stack()[PROGRAM_COUNTER]),
+                symbols.function(storeOrigin.stack()[PROGRAM_COUNTER]),
                 call,
                 report.message(),
                 report.detail());
     }
 
-    /** Reads the events of a report as a counterexample file stores it. Returns none for another kind of failure. */
+    /**
+     * Parses the events from the text of a report. A saved failure (a counterexample file) has only this text. Returns
+     * an empty list for the text of another kind of failure.
+     */
     public static List<Event> events(String detail) {
         return EVENT.matcher(detail).results().map(Event::of).toList();
     }
@@ -111,18 +128,19 @@ public final class BreachReport {
     /** Returns the one-line message of the failure. */
     private String message() {
         Descriptor oldEntry = breach.store().was();
-        String old = oldEntry != null && oldEntry.table()
+        String staleClause = oldEntry != null && oldEntry.table()
                 ? "a walk cache may hold the old table"
                 : "a TLB may hold the old translation";
         return switch (breach.rule()) {
             case BREAK_BEFORE_MAKE ->
-                "a new translation is made while " + old + ", on a CPU with BBM level "
+                "a new translation is made while " + staleClause + ", on a CPU with BBM level "
                         + origins.apply(breach.store()).bbmLevel();
-            case BLOCK_FLUSHED_BEFORE_SET -> "a contiguous block is set again, and not flushed, while " + old;
+            case BLOCK_FLUSHED_BEFORE_SET -> "a contiguous block is set again, and not flushed, while " + staleClause;
             case NO_STALE_TRANSLATION ->
-                (breach.other() instanceof MmuEvent.Idle ? "a thread sleeps while " : "the call returns while ") + old;
-            case OWED_FLUSH_IS_AWAITED -> "another thread's call revokes access, and returns while " + old;
-            case NO_REUSE_BEFORE_FLUSH -> "a frame is reused while " + old;
+                (breach.other() instanceof MmuEvent.Idle ? "a thread sleeps while " : "the call returns while ") + staleClause;
+            case OWED_FLUSH_IS_AWAITED -> "another thread's call revokes access, and returns while " + staleClause;
+            case NO_REUSE_BEFORE_FLUSH -> "a frame is reused while " + staleClause;
+            // A "plain" store is not an atomic exchange, so it loses a dirty bit that hardware has just set.
             case NO_LOST_DIRTY_BIT -> "a plain store overwrites an entry that hardware may have made dirty";
             case DIRTY_STATE_IS_KEPT -> "a dirty entry is replaced by a clean one, and its folio is clean";
             case DIRTY_FOR_HARDWARE -> "a writable entry has PTE_DIRTY, and is read-only for hardware";
@@ -131,7 +149,7 @@ public final class BreachReport {
         };
     }
 
-    /** Returns the numbered events. */
+    /** Returns the text of the report: the numbered events before, at and after the central store. */
     private String detail() {
         Stored store = breach.store();
         addEventBeforeStore(describeEntry(store.was()));
@@ -139,17 +157,22 @@ public final class BreachReport {
                 store,
                 describe(store),
                 describeEntry(store.now()) + "; was " + describeEntry(store.was()),
-                describeBoth(store.was(), store.now()));
-        // Nothing follows if the store is itself the event that came too early.
+                describeTlb(store.was(), store.now()));
+        // If the second event of the breach is the store itself, the store alone breaks the rule, and nothing follows.
         if (breach.other() != store) {
             addEventsAfterStore(store);
         }
         return String.join("\n", lines);
     }
 
-    /** If the store maps a frame before its tags are ready, adds the earlier write to that frame. */
+    /**
+     * Adds the event before the store, which only a breach of the two rules on tags has. Either the frame got new data
+     * but no tags before it was mapped, or it got tags but no barrier. {@code oldEntry} describes the page table entry
+     * before the store.
+     */
     private void addEventBeforeStore(String oldEntry) {
         MmuEvent other = breach.other();
+        // With a shortfall, a fill is instead the reuse of the frame, which comes after the store.
         if (breach.shortfall() == null && other instanceof Filled fill) {
             addEvent(fill, "frame " + hex(fill.frame()) + " gets new data, and no tags", oldEntry, oldEntry);
         } else if (breach.rule() == MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
@@ -162,27 +185,30 @@ public final class BreachReport {
         MmuEvent other = breach.other();
         Breach.Shortfall shortfall = breach.shortfall();
         String table = describeEntry(store.now());
-        String staleTlb = describeBoth(store.was(), store.now());
+        String staleTlb = describeTlb(store.was(), store.now());
         if (shortfall != null) {
             Invalidated flush = breach.flush();
             addEvent(flush, describe(shortfall, flush), table, staleTlb);
         }
         if (other instanceof Stored second) {
-            // The old translation can still be in a TLB only if a flush has fallen short.
+            // A second store has come too early. The old translation can still be in a TLB only if a flush has fallen
+            // short.
             Descriptor staleEntry = shortfall == null ? null : store.was();
             addEvent(
                     second,
                     describe(second),
                     describeEntry(second.now()),
-                    describeBoth(staleEntry, second.now()));
+                    describeTlb(staleEntry, second.now()));
         } else if (breach.rule() != MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
+            // The tags are written only after the frame is mapped. For BARRIER_AFTER_TAGS they are written before the
+            // store, and addEventBeforeStore() has added that event.
             addEvent(tags, "the tags of frame " + hex(tags.frame()) + " are written", table, table);
         } else if (shortfall != null) {
             addEvent(other, describeDeadline(other), table, staleTlb);
         }
     }
 
-    /** Describes the event by which the flush had to be complete. */
+    /** Describes the event before which the flush should have been complete. */
     private String describeDeadline(@Nullable MmuEvent event) {
         if (event instanceof Filled fill) {
             return "frame " + hex(fill.frame()) + " gets new data";
@@ -198,7 +224,10 @@ public final class BreachReport {
                 : "the thread returns to user space";
     }
 
-    /** Appends an event, with the page table entry and the TLB's contents after it, and with its stack. */
+    /**
+     * Appends an event, with the page table entry and the TLB's contents after it, and with its stack. If {@code event}
+     * is null, as for a TLBI that is missing, there is no stack.
+     */
     private void addEvent(@Nullable MmuEvent event, String description, String table, String tlb) {
         eventCount++;
         lines.addAll(List.of(eventCount + ". " + description, TABLE + table, TLB + tlb));
@@ -213,9 +242,9 @@ public final class BreachReport {
     }
 
     /**
-     * Whether the link register adds nothing to a stack. The register is useful only in a function without a frame
-     * record, where it is the only trace of the caller. In other functions it points into the function itself, or
-     * repeats the first return address.
+     * Whether the link register adds nothing to a stack. The register is useful only in a function that has not saved
+     * its return address on the stack, where it is the only sign of the caller. In other functions the register points
+     * into the function itself, or repeats the first return address.
      */
     private boolean isLinkRegisterRedundant(long[] stack) {
         long link = stack[LINK_REGISTER];
@@ -274,8 +303,11 @@ public final class BreachReport {
         return Phrases.count(pages, "page") + " at " + hex(flush.first() * pageSize) + " in " + space;
     }
 
-    /** Describes a TLB that may hold an old entry beside the present one. */
-    private static String describeBoth(@Nullable Descriptor old, @Nullable Descriptor now) {
+    /**
+     * Describes what a TLB may hold: the old entry, the present entry, or both. An invalid (null) entry is never in a
+     * TLB.
+     */
+    private static String describeTlb(@Nullable Descriptor old, @Nullable Descriptor now) {
         if (old == null) {
             return describeEntry(now);
         }
@@ -299,7 +331,10 @@ public final class BreachReport {
                 + (entry.contiguous() ? " cont" : "");
     }
 
-    /** The access that an entry gives to user space. A writable entry is called "dirty" or "clean". */
+    /**
+     * The access that an entry gives to user space. A writable entry is called "dirty" if hardware has marked it as
+     * written, and otherwise "clean".
+     */
     private static String permission(Descriptor entry) {
         if (!entry.user()) {
             return "no-access";

@@ -28,11 +28,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * holds for calls that the specification does not define. Nor may a call accept a tagged address that the base refuses.
  *
  * <p>Some differences are the kernel's free choice, such as whether a page of zeros is populated. This class and
- * {@link MemoryFailure} list every such exception. In each {@link Mismatch} here, "found" is the patched kernel's
- * value, and "allowed" is the base's.
+ * {@link MemoryFailure} list every such exception. A {@link Mismatch} describes one difference. Here its
+ * {@code found()} is the patched kernel's value, and its only "allowed" value is the base's. The value is a call's
+ * result (negative for an errno), the ordinal of a {@link Fault}, a data byte or a tag, depending on the kind of the
+ * mismatch.
+ *
+ * <p>The <i>specification</i> is pagetwin's description of what each call may do. A <i>tag</i> is an MTE memory tag,
+ * and a <i>tagged address</i> has a tag in its top byte. A <i>userfault</i> is a page fault in a range that is
+ * registered with userfaultfd. It raises SIGBUS, unless the program's setup asks for a <i>handler</i>, a thread that
+ * resolves such faults. A <i>poisoned</i> frame is a physical page that was lost to an injected memory failure.
  */
 public final class Compatibility {
-    /** The calls that the kernel may decline because of any reference, lock or shortage. */
+    /**
+     * The calls that the kernel may always decline, for example because a page has an extra reference, a lock is held,
+     * or memory is short.
+     */
     private static final Set<CallType> BEST_EFFORT = Set.of(
             CallType.COLLAPSE,
             CallType.SPLIT,
@@ -46,7 +56,8 @@ public final class Compatibility {
 
     /**
      * The number of calls at the start of a program that can be compared. From the first race, SIGKILL or injected
-     * failure on, two kernels may rightly differ. Under a memory limit, no call can be compared.
+     * failure on, two kernels may rightly differ. Under a memory cgroup limit, reclaim can strike at any time, so no
+     * call can be compared.
      */
     public static int comparableCalls(Program program) {
         if (program.setup().has(Arg.LIMIT)) {
@@ -58,10 +69,12 @@ public final class Compatibility {
     }
 
     /**
-     * Compares two runs of a program up to their first difference. After an acceptable difference the two kernels are
-     * in different states. From then on, the only regression is to read a poisoned frame without an error.
+     * Compares two runs of a program up to their first difference. If that difference is acceptable, the two kernels
+     * are in different states, so later differences prove nothing. There is one exception: it is always a regression if
+     * the patched kernel silently reads a poisoned frame whose loss the base reports.
      *
-     * @param base an observation for each call that completed, with 0 in the granules and fields that it does not read
+     * @param base what each completed call has observed on the base: its result, and the data and tags that it has
+     *     read. Whatever a call does not read is 0
      * @return the regression, with its call counted from 0 and the base's value as the allowed one; or null
      */
     public static @Nullable Violation regression(Program program, List<Observation> base, List<Observation> patched) {
@@ -94,6 +107,7 @@ public final class Compatibility {
                 return new Violation(difference, "accepts a tagged address, which the base refuses" + refusal)
                         .inCall(i);
             }
+            // Unlike other acceptable differences, a different count of pages does not end the comparison.
             if (differsOnlyInPageCount(call, difference)) {
                 continue;
             }
@@ -105,6 +119,7 @@ public final class Compatibility {
                 Observation.Access onBase = base.get(i).pages().get(difference.page());
                 allowed = allowsAccess(soFar, patched, onBase, difference);
             }
+            // It is also acceptable if the patched kernel only reports that a poisoned page is lost.
             if (allowed || MemoryFailure.isReportedLoss(soFar, call, difference)) {
                 return null;
             }
@@ -120,6 +135,7 @@ public final class Compatibility {
         }
         return switch (difference.kind()) {
             case WRONG_RESULT -> baseValue(difference) < 0 && difference.found() >= 0;
+            // The faults differ and the patched kernel has none, so the base has faulted.
             case WRONG_FAULT -> difference.found() == Fault.NONE.ordinal();
             default -> false;
         };
@@ -130,6 +146,7 @@ public final class Compatibility {
         if (result.found() < 0) {
             return false;
         }
+        // INSPECT walks over a range, for example by reading pagemap, and returns a number of pages.
         boolean countsPages = call.type() == CallType.INSPECT && baseValue(result) >= 0;
         return call.type() == CallType.MIGRATE || (countsPages && !isShortRead(call, result));
     }
@@ -148,7 +165,8 @@ public final class Compatibility {
     }
 
     /**
-     * Whether a call's result is not compared at all. lseek and numa_maps depend on which pages happen to be present.
+     * Whether a call's result is not compared at all. This holds for the best-effort calls, and for an INSPECT call
+     * that walks a range with lseek or numa_maps, whose answers depend on which pages happen to be present.
      */
     private static boolean mayReturnAnything(Call call) {
         return BEST_EFFORT.contains(call.type()) || call.is(Arg.WALK, "lseek") || call.is(Arg.WALK, "numa_maps");
@@ -171,12 +189,13 @@ public final class Compatibility {
         }
         List<String> acceptableErrors = switch (call.type()) {
             case UFFD_COPY, UFFD_ZERO, UFFD_POISON -> List.of("EEXIST", "EAGAIN");
-            // A child's VMA stays registered with the inherited userfaultfd until a fault makes the handler
-            // unregister it. Which pages fault is the kernel's choice.
+            // A child process (mm is not 0) inherits its parent's registration, and gets EBUSY if it registers again.
+            // The handler may have ended that registration after a fault, but which pages fault is the kernel's choice.
             case UFFD_REGISTER -> program.setup().has(Arg.HANDLER) && call.mm() != 0 ? List.of("EBUSY") : List.of();
             case UFFD_MOVE -> List.of("EEXIST", "EAGAIN", "EBUSY");
             case UFFD_CONTINUE -> List.of("EEXIST", "EAGAIN", "EFAULT");
             case HWPOISON -> List.of("EFAULT", "EBUSY", "EHWPOISON");
+            // In these calls and in mlock the kernel accesses the pages itself. A userfault then becomes an error.
             case POPULATE_READ, POPULATE_WRITE, VMSPLICE, PIN, INSPECT ->
                 mayUserfault(program, call.range()) ? List.of("EFAULT") : List.of();
             case MLOCK ->
@@ -198,15 +217,17 @@ public final class Compatibility {
         if (onBase.fault() != Fault.NONE) {
             return true;
         }
-        // The specification knows no userfault handler, and expects SIGBUS instead. With a handler it can still judge
-        // the values that were read, but not faults, nor the pages that the handler has filled.
+        // The specification has no userfault handler, and expects SIGBUS instead. So with a handler, two cases are
+        // decided here: a difference that a page of zeros explains is acceptable, and any other difference in faults is
+        // not. The specification judges the remaining differences in data and tags below.
         if (program.setup().has(Arg.HANDLER)) {
-            boolean zeroPage = dependsOnZeroPage(program, onBase, difference);
-            if (zeroPage || difference.kind() == Kind.WRONG_FAULT) {
-                return zeroPage;
+            boolean explainedByZeroPage = dependsOnZeroPage(program, onBase, difference);
+            if (explainedByZeroPage || difference.kind() == Kind.WRONG_FAULT) {
+                return explainedByZeroPage;
             }
         }
-        // Replays the patched kernel's run on the specification, without the settings that it does not model.
+        // Replay the patched kernel's run on the specification. First turn off the settings that the specification does
+        // not model: undefined calls (UNCHECKED), an unusual hugetlb pool, and the handler.
         Call checkedSetup =
                 program.setup().with(Arg.UNCHECKED, false).with(Arg.POOL, 0).with(Arg.HANDLER, 0);
         SyscallOracle oracle = SyscallOracle.initial(checkedSetup);
@@ -229,11 +250,13 @@ public final class Compatibility {
     }
 
     /**
-     * Whether the difference is explained by one kernel having discarded a page, or having a page of zeros where the
-     * other has none.
+     * Whether one of two free choices explains the difference in the program's last call. A kernel may discard a page
+     * after {@code MADV_FREE} or in a droppable mapping. A kernel may also populate a page with zeros where the other
+     * kernel leaves the page unmapped.
      */
     private static boolean dependsOnZeroPage(Program program, Observation.Access onBase, Mismatch difference) {
         Call last = program.calls().get(program.calls().size() - 1);
+        // A call without an address has no page to look at.
         if (!last.type().takes(Arg.VA)) {
             return false;
         }
@@ -242,21 +265,27 @@ public final class Compatibility {
                 mayHaveAffected(program, page, call -> call.type() == CallType.FREE || call.is(Arg.MAP, "droppable"));
         if (difference.kind() != Kind.WRONG_FAULT) {
             List<Long> values = List.of(difference.found(), baseValue(difference));
+            // The handler fills a missing page with the byte Content.COPIED.
             boolean readsHandlersData = program.setup().has(Arg.HANDLER) && values.contains((long) Content.COPIED);
             boolean readsZero = values.contains(0L);
-            // A discarded page reads as zeros, or as the handler fills it, whatever the other kernel has kept. Any
-            // other page can only differ in that one kernel has a page of zeros, and the other has let the handler fill
-            // it.
+            // If the page may be discarded, it suffices that one kernel reads zeros or the handler's byte, since the
+            // other kernel may have kept any data. Otherwise one kernel must read zeros, and the other the handler's
+            // byte.
             return mayBeDiscarded ? (readsHandlersData || readsZero) : (readsHandlersData && readsZero);
         }
-        // An access raises a userfault only if the page is not mapped. The kernel may leave these pages unmapped.
+        // The base has read the page, and the patched kernel has faulted. A userfault is acceptable if the kernel was
+        // free to leave the page unmapped: the page may be discarded, holds only zeros, or is registered for minor
+        // faults, which any unmapped page of the file raises.
         boolean mayBeMissing = mayBeDiscarded
                 || onBase.content().equals(Content.ZERO)
                 || mayHaveAffected(program, page, call -> call.is(Arg.MODE, "minor"));
         return switch (Fault.values()[(int) difference.found()]) {
             case SIGBUS ->
                 mayBeMissing && mayUserfault(program, page) && !program.setup().has(Arg.HANDLER);
+            // ERROR means that the kernel has made the access for the process, and returned an error instead of a
+            // signal.
             case ERROR -> mayBeMissing && mayUserfault(program, page);
+            // A discarded page has lost its tags.
             case TAG_CHECK -> mayBeDiscarded;
             case NONE, SIGSEGV -> false;
         };
@@ -268,14 +297,16 @@ public final class Compatibility {
     }
 
     /**
-     * Whether the program makes a {@code wanted} call that may affect these pages. The call can be in any process. It
-     * also counts if it was made on other pages that later moved or grew to this place.
+     * Whether the program makes a call that matches {@code wanted} and may affect these pages. The call can be in any
+     * process. The call also counts if it was made on other pages that later moved to this place, or whose VMA grew to
+     * it.
      */
     static boolean mayHaveAffected(Program program, Range pages, Predicate<Call> wanted) {
         BitSet affected = new BitSet();
         for (Call call : program.calls()) {
             if (wanted.test(call)) {
-                // A VMA that grows down may reach any lower page, and a wide mapping goes on beyond the call's range.
+                // A VMA that grows down may reach any lower page, and a WIDE mapping goes on for 4 GiB beyond the
+                // call's range.
                 int start = program.uses(Arg.GROWSDOWN) ? 0 : call.va();
                 int end = call.has(Arg.WIDE) ? Arg.PAGES.max() : call.range().end();
                 affected.set(start, end);
@@ -293,6 +324,8 @@ public final class Compatibility {
         if (isShortRead(call, value)) {
             return "read " + value.found() + " entries, and " + baseValue(value) + " on the base";
         }
+        // A call names its first page either by address (va) or by file offset (off), and the other one is 0.
+        // value.page() counts from that first page.
         String page = "page " + (call.va() + call.get(Arg.OFF) + value.page());
         return switch (value.kind()) {
             case WRONG_RESULT -> "returned " + Errno.text(value.found()) + ", and succeeds on the base";

@@ -23,19 +23,24 @@ import java.util.stream.Stream;
  * verifies all downloads against their signatures.
  */
 final class Apt {
+    /** The words in apt's error line if a package list is past its Valid-Until date. */
     private static final String EXPIRED = "is expired";
 
     private static final Duration TIMEOUT = Duration.ofMinutes(15);
 
-    /** A package in the output of {@code apt-cache show}. */
+    /**
+     * Matches one package in the output of {@code apt-cache show}. Group 1 is the name from the line
+     * {@code Package: NAME}, and group 2 is the version from the next line {@code Version: VERSION}.
+     */
     private static final String NAME_AND_VERSION = "(?s)^Package: (\\S+).*?^Version: (\\S+)";
 
     private final Path directory;
     private final Suite suite;
     private final String architecture;
+    /** The server from which packages are fetched, and the user's options for it. */
     private final Mirror mirror;
     private final Consumer<String> progress;
-    private boolean updated;
+    private boolean hasPackageLists;
 
     /** Keeps apt's state in {@code directory}, and reports each download to {@code progress}. */
     Apt(Path directory, Suite suite, String architecture, Mirror mirror, Consumer<String> progress) {
@@ -75,7 +80,7 @@ final class Apt {
 
     /** Fetches the package lists once. apt verifies their signatures. */
     private void update() {
-        if (updated) {
+        if (hasPackageLists) {
             return;
         }
         progress.accept("fetching what " + suite.word() + " has");
@@ -85,7 +90,7 @@ final class Apt {
             String hint = result.errorLine().contains(EXPIRED) ? "; use --allow-expired to accept it" : "";
             throw notFetched(result.errorLine() + hint);
         }
-        updated = true;
+        hasPackageLists = true;
     }
 
     /** A suite cannot be read, because its package list is past its Valid-Until date. */
@@ -97,7 +102,9 @@ final class Apt {
         }
     }
 
-    /** The exception for a failed run of apt, given its error line. */
+    /**
+     * Returns the exception for a failed download, given apt's error line. The message names the suite and the mirror.
+     */
     private SetupException notFetched(String reason) {
         return failure(
                 suite.word() + " at " + mirror.sites(sharedDirectory()).main() + ": cannot be fetched, ", reason);
@@ -112,6 +119,7 @@ final class Apt {
         return errorLine.contains(EXPIRED) ? new ExpiredList(message) : new SetupException(message);
     }
 
+    /** Creates apt's private directories and configuration files. */
     private void configure() {
         try {
             for (String subdirectory : List.of(
@@ -124,6 +132,7 @@ final class Apt {
                     "log")) {
                 Files.createDirectories(directory.resolve(subdirectory));
             }
+            // An empty status file tells apt that no package is installed.
             Files.write(directory.resolve("status"), new byte[0]);
             Files.write(
                     directory.resolve("etc/sources.list"),
@@ -134,18 +143,22 @@ final class Apt {
         }
     }
 
-    /** The directory for keys and templates, which are fetched once for all suites. */
+    /** The directory for what {@link Mirror} fetches once for all suites, such as Debian's keys. */
     private Path sharedDirectory() {
         return directory.resolveSibling("shared");
     }
 
     /**
-     * Returns a keyring with the keys of Debian bookworm, which sign everything that pagetwin fetches. Debian's keyring
-     * as shipped by Ubuntu 22.04 lacks these keys, but can verify bullseye. Bullseye's keyring package has the bookworm
-     * keys, so on such a host that package is fetched first.
+     * Returns a keyring with the keys of Debian bookworm (release 12), which sign everything that pagetwin fetches.
+     *
+     * <p>The host's copy of Debian's keyring normally has these keys. The copy in Ubuntu 22.04 is too old, but it can
+     * verify the older release bullseye, whose keyring package does have the bookworm keys. So on such a host, a second
+     * {@code Apt} fetches that package from bullseye first.
      */
     private Path keyring() throws IOException {
         Path hostKeys = mirror.keys(sharedDirectory());
+        // The host's keys suffice for bullseye itself, which also ends the recursion. A keyring has the bookworm keys
+        // if the word "bookworm" occurs in the binary file, in the name of a key.
         if (suite == Suite.BULLSEYE
                 || Files.readString(hostKeys, StandardCharsets.ISO_8859_1).contains(Suite.BOOKWORM.word())) {
             return hostKeys;
@@ -156,15 +169,17 @@ final class Apt {
                     .install(
                             List.of(Mirror.KEYRING_PACKAGE),
                             newer,
-                            (root, to) -> Files.copy(Path.of(root + "/" + Mirror.KEYRING), to.resolve("keys.gpg")));
+                            (unpacked, to) -> Files.copy(Path.of(unpacked + "/" + Mirror.KEYRING), to.resolve("keys.gpg")));
         }
         return newer.resolve("keys.gpg");
     }
 
+    /** Returns the lines of {@code apt.conf}. They move all of apt's files into {@link #directory}. */
     private List<String> settings() {
         List<String> lines = new ArrayList<>(List.of(
                 "APT::Architecture \"" + architecture + "\";",
                 "APT::Architectures { \"" + architecture + "\"; };",
+                // Do not switch to the user _apt for downloads, since that user may have no access to the directory.
                 "APT::Sandbox::User \"\";",
                 "Dir \"" + directory + "/\";",
                 "Dir::Etc \"" + directory + "/etc/\";",
@@ -177,8 +192,8 @@ final class Apt {
                 "Acquire::Retries \"1\";",
                 "Acquire::http::Timeout \"20\";",
                 "Acquire::https::Timeout \"20\";"));
-        // The user has given --allow-expired.
-        if (mirror.expired()) {
+        boolean allowsExpiredLists = mirror.expired();
+        if (allowsExpiredLists) {
             lines.add("Acquire::Check-Valid-Until \"false\";");
         }
         // Copy the host's proxy settings.
@@ -189,22 +204,26 @@ final class Apt {
         return lines;
     }
 
-    private Subprocess.Result runApt(String command, List<String> packages, Path in) {
+    /** Runs an apt command with the private configuration. The packages are appended as arguments. */
+    private Subprocess.Result runApt(String command, List<String> packages, Path workingDirectory) {
         List<String> words = new ArrayList<>(List.of(command.split(" ")));
         words.addAll(packages);
         return new Subprocess(words)
                 .with("APT_CONFIG", directory.resolve("apt.conf").toString())
-                .in(in)
+                .in(workingDirectory)
                 .run(directory.resolve("log"), TIMEOUT);
     }
 
-    /** Asks apt about packages. The answer for an unknown one is empty. */
+    /**
+     * Runs an apt command that asks about packages, and returns its output. The exit status is ignored, so an unknown
+     * package gives empty output.
+     */
     private String query(String command, List<String> packages) {
         update();
         return runApt(command, packages, directory).out();
     }
 
-    /** The matches of a pattern whose groups are a name and a version. */
+    /** Returns the packages that a pattern finds in apt's output. Group 1 is the name, and group 2 is the version. */
     private static List<PackageVersion> packagesIn(String output, String pattern) {
         return Pattern.compile(pattern, Pattern.MULTILINE)
                 .matcher(output)
@@ -217,7 +236,7 @@ final class Apt {
     List<PackageVersion> closure(List<String> names) {
         update();
         Subprocess.Result plan = runApt("apt-get -q -s --no-install-recommends install", names, directory);
-        // A simulated install prints "Inst NAME (VERSION ..." for each package.
+        // With -s, apt only simulates the install. It prints "Inst NAME (VERSION ..." for each package.
         return packagesIn(plan.orThrow(suite.word() + ": "), "^Inst (\\S+) .*?\\((\\S+) ");
     }
 
@@ -237,29 +256,35 @@ final class Apt {
      */
     List<PackageVersion> withKernelDependencies(String name, Pattern names) {
         List<PackageVersion> found = new ArrayList<>();
-        List<String> seen = new ArrayList<>(List.of(name));
-        // A breadth-first search: the loop appends to "seen" while it runs.
-        for (int i = 0; i < seen.size(); i++) {
-            String newest = query("apt-cache show --no-all-versions", List.of(seen.get(i)));
-            packagesIn(newest, NAME_AND_VERSION).stream().limit(1).forEach(found::add);
-            // The line has the form "Depends: NAME (VERSION), NAME, ...".
-            newest.lines()
+        List<String> queue = new ArrayList<>(List.of(name));
+        // A breadth-first search: the loop appends each new dependency to the queue, and removes nothing.
+        for (int i = 0; i < queue.size(); i++) {
+            String description = query("apt-cache show --no-all-versions", List.of(queue.get(i)));
+            // The description is of the newest version of the package, and is empty if the package is unknown.
+            packagesIn(description, NAME_AND_VERSION).stream().limit(1).forEach(found::add);
+            // The dependencies are in the line "Depends: NAME (VERSION), NAME, ...". Split that line after "Depends"
+            // and at each comma, and take the first word of each piece.
+            description.lines()
                     .filter(line -> line.startsWith("Depends: "))
                     .flatMap(line -> Stream.of(line.split("[:,] ")))
                     .map(dependency -> dependency.split(" ")[0])
-                    .filter(dependency -> dependency.startsWith("linux-") && !seen.contains(dependency))
-                    .forEach(seen::add);
+                    .filter(dependency -> dependency.startsWith("linux-") && !queue.contains(dependency))
+                    .forEach(queue::add);
         }
-        found.removeIf(offered -> !names.matcher(offered.name()).matches());
+        found.removeIf(candidate -> !names.matcher(candidate.name()).matches());
         return found;
     }
 
-    /** The archive that has this exact version, such as {@code trixie-security}. */
+    /**
+     * Returns the name of the archive that has this exact version, such as {@code trixie-security}. The name is only
+     * for a message, so the suite's name serves if apt does not tell.
+     */
     private String archiveNameOf(PackageVersion wanted) {
         // Each line is "NAME | VERSION | URL ARCHIVE/COMPONENT ...".
         for (String line : query("apt-cache madison", List.of(wanted.name())).split("\n")) {
             String[] columns = line.split("\\|");
             if (columns.length == 3 && columns[1].strip().equals(wanted.version())) {
+                // words[1] is "ARCHIVE/COMPONENT". Drop everything from the slash on.
                 String[] words = columns[2].strip().split(" ");
                 return words.length > 1 ? words[1].replaceFirst("/.*", "") : suite.word();
             }
@@ -267,7 +292,10 @@ final class Apt {
         return suite.word();
     }
 
-    /** Fetches packages to a directory; apt compares each with the signed lists. */
+    /**
+     * Downloads packages, each given as {@code NAME=VERSION}, into an empty directory, and returns their files. apt
+     * checks each file against the signed package lists.
+     */
     private List<Path> download(List<String> versions, Path to) {
         Subprocess.Result result = runApt("apt-get -q download", versions, to);
         List<Path> packages = Directories.files(to);
@@ -277,7 +305,7 @@ final class Apt {
         return packages;
     }
 
-    /** Fills a directory from unpacked packages. */
+    /** Picks the files that are worth keeping from unpacked packages, and puts them into the directory {@code to}. */
     @FunctionalInterface
     interface Installer {
         /** @throws IOException if the package's files cannot be copied */
@@ -287,9 +315,9 @@ final class Apt {
     /** Downloads packages with their dependencies, and replaces a directory with what the installer keeps of them. */
     Fetched install(List<String> names, Path target, Installer installer) {
         List<PackageVersion> wanted = new ArrayList<>(closure(names));
-        // Messages name the first package of the list, so the first requested package is moved to the front. False
-        // sorts before true.
-        wanted.sort(Comparator.comparing(offered -> !offered.name().equals(names.get(0))));
+        // Messages name the first package of the list, so the first requested package is moved to the front. Only its
+        // sort key is false, and false sorts before true.
+        wanted.sort(Comparator.comparing(candidate -> !candidate.name().equals(names.get(0))));
         return installExactly(wanted, target, installer);
     }
 
@@ -302,13 +330,14 @@ final class Apt {
     Fetched installExactly(List<PackageVersion> wanted, Path target, Installer installer) {
         PackageVersion main = wanted.get(0);
         List<String> versions = wanted.stream()
-                .map(offered -> offered.name() + "=" + offered.version())
+                .map(candidate -> candidate.name() + "=" + candidate.version())
                 .toList();
         long bytes = downloadBytes(versions);
         progress.accept("fetching " + main.name() + ", " + Directories.megabytes(bytes));
         Directories.withTemporary(directory, work -> {
-            unpack(download(versions, work), work.resolve("root"), directory);
-            Directories.replaceAtomically(target, to -> installer.install(work.resolve("root"), to));
+            Path unpacked = work.resolve("root");
+            unpack(download(versions, work), unpacked, /* scratch= */ directory);
+            Directories.replaceAtomically(target, to -> installer.install(unpacked, to));
         });
         String more = wanted.size() == 1 ? "" : " and " + (wanted.size() - 1) + " more";
         String line = main.name() + " " + main.version() + more + " from " + archiveNameOf(main);
@@ -320,6 +349,7 @@ final class Apt {
         return query("apt-get -q download --print-uris", versions)
                 .lines()
                 .map(line -> line.split(" "))
+                // Skip any line whose third word is not a number that fits into a long.
                 .filter(words -> words.length > 2 && words[2].matches("\\d{1,18}"))
                 .mapToLong(words -> Long.parseLong(words[2]))
                 .sum();

@@ -21,7 +21,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The QEMU plugin reports each store to a page table, each TLB invalidation (TLBI), each barrier (DSB) and a few
  * other events as a binary {@code struct event} (see {@link Protocol}). This class decodes them into the
  * specification's {@link MmuEvent}s, so that {@link #check} can apply its rules. A <em>descriptor</em> is the 64-bit
- * value of a page table entry. Descriptors and instructions are encoded as in the Arm Architecture Reference Manual.
+ * value of a page table entry. An <em>ASID</em> identifies an address space, and a <em>frame</em> is a physical page.
+ * Throughout, {@code pageBits} is the log2 of the page size, and {@code shift} is the log2 of the bytes that a page
+ * table entry covers. So {@code shift} tells the level of an entry, and equals {@code pageBits} for a PTE.
+ *
+ * <p>Descriptors and instructions are encoded as in the Arm Architecture Reference Manual.
  */
 public final class MmuTrace {
     // The byte offsets of the fields of struct event. Its type is at offset 0.
@@ -41,16 +45,21 @@ public final class MmuTrace {
     /** The size of {@code struct event} in bytes. */
     static final int SIZE = STACK_OFFSET + Protocol.EVENT_FRAMES * Long.BYTES;
 
-    /** The index of the tagged memory type in Linux's MAIR_EL1, since 5.13. */
+    /**
+     * The memory type of a page with MTE tags. A descriptor gives its type as an index into the register MAIR_EL1, and
+     * Linux has used this index since 5.13.
+     */
     private static final int TAGGED_MEMORY_TYPE = 1;
 
     /**
-     * The descriptor bits for memory type (2 to 4), shareability (8 and 9) and not-global (11). In a decoded
-     * descriptor, bit 0 of the attributes holds privileged execute-never.
+     * The descriptor bits for memory type (2 to 4), shareability (8 and 9) and not-global (11).
      */
     private static final long ATTRIBUTES = 7 << 2 | 3 << 8 | 1 << 11;
 
-    /** No larger block exists with 48 address bits. */
+    /**
+     * The largest {@code shift} of a block, an entry above the last level that maps memory directly. With 48 address
+     * bits, no block is larger than 1 GB.
+     */
     private static final int MAX_BLOCK_BITS = 30;
 
     /** Set in a page or table descriptor, and clear in a block descriptor. */
@@ -67,6 +76,8 @@ public final class MmuTrace {
     private static final int UXN_BIT = 54;
     private static final int SOFTWARE_DIRTY_BIT = 55;
     private static final int SPECIAL_BIT = 56;
+    
+    /** The width of an address. In a TLBI's operand, the ASID starts at this bit too. */
     private static final int ADDRESS_BITS = 48;
 
     private static final Event[] TYPES = Event.values();
@@ -80,13 +91,15 @@ public final class MmuTrace {
     /**
      * Where an event comes from.
      *
-     * @param call the next call that returned, or 0 if none did
-     * @param stack the instruction, the link register and return addresses; empty for a barrier or a return
+     * @param call the number of the first call of the test program that returned after the event, or 0 if none did
+     * @param stack the kernel stack: the address of the instruction, the link register, and the return addresses.
+     *     Empty for a barrier, and for a return to user space
      * @param pageSize in bytes
      * @param bbmLevel the level of FEAT_BBM that the CPU reports, which says how far it relaxes break-before-make
      */
     public record Origin(int call, long[] stack, int pageSize, int bbmLevel) {}
 
+    /** Decodes one message of the plugin, which is an array of {@code struct event}. */
     void add(int call, ByteBuffer bytes) {
         messages.add(new Message(call, events.size(), bytes));
         for (int at = 0; at < bytes.limit(); at += SIZE) {
@@ -94,7 +107,10 @@ public final class MmuTrace {
         }
     }
 
-    /** Checks the events against the specification's rules for page tables and TLBs, up to the first failure. */
+    /**
+     * Checks the events against the specification's rules for page tables and TLBs, up to the first failure.
+     * {@code granted} has the exceptions to these rules that apply to the program.
+     */
     public MmuChecks check(Set<Exemption> granted) {
         return MmuChecks.untilFailure(events, bbmLevel(), granted);
     }
@@ -138,14 +154,16 @@ public final class MmuTrace {
     }
 
     /**
-     * Decodes the event at a byte offset. What its fields mean depends on its type: see {@link Protocol.Event}. For a
-     * page table entry, {@code shift} is the log2 of the bytes that it covers.
+     * Decodes the event at the byte offset {@code at}. For a store to a page table, {@code was} and {@code now} are the
+     * old and the new descriptor, and {@code atomic} says whether the store has read the old value in the same access.
+     * Other types of event reuse these three fields, as the comments below say.
      */
     private static MmuEvent decode(ByteBuffer bytes, int at) {
         int pageBits = bytes.get(at + PAGE_BITS_OFFSET);
         int cpu = bytes.get(at + CPU_OFFSET);
         int asid = (int) bytes.getLong(at + ASID_OFFSET);
         long thread = bytes.getLong(at + THREAD_OFFSET);
+        // The number of a virtual page, or of a frame for the events that concern frames.
         long page = bytes.getLong(at + ADDRESS_OFFSET) >>> pageBits;
         long was = bytes.getLong(at + WAS_OFFSET);
         long now = bytes.getLong(at + NOW_OFFSET);
@@ -158,16 +176,19 @@ public final class MmuTrace {
                         descriptor(was, pageBits, shift),
                         descriptor(now, pageBits, shift),
                         atomic,
+                        // One bit for each CPU that has run this address space.
                         bytes.get(at + CPUS_OFFSET),
                         thread);
-            // "now != 0" says that the new invalid entry is not empty.
+            // One invalid PTE has replaced another. "now != 0" says that the new PTE is not empty, as with a swap
+            // entry.
             case PLACEHOLDER -> new MmuEvent.Placeholder(entry(asid, page, pageBits, shift), now != 0, thread);
             // For a TLBI and a DSB, "was" is the instruction, and "now" is its operand.
             case TLBI -> tlbi((int) was, now, pageBits, cpu);
             case DSB -> dsb((int) was, cpu);
-            // "now" is the length in bytes, and "atomic" says whether reads are revoked too.
+            // A system call is about to revoke access to a range. "now" is its length in bytes, and "atomic" says
+            // whether reads are revoked too.
             case REVOKE -> new MmuEvent.Revoking(asid, page, page + pagesRoundedUp(now, pageBits), atomic, thread);
-            // "now" is 0 if the call has succeeded.
+            // A thread returns to user space. "now" is 0 if its system call has succeeded.
             case RETURN -> new MmuEvent.Returned(asid, thread, now == 0);
             case ORDER -> new MmuEvent.Ordered();
             case CLEAN_FOLIO -> new MmuEvent.CleanFolio(page, thread);
@@ -175,15 +196,18 @@ public final class MmuTrace {
             case END -> new MmuEvent.Ended(asid);
             case IDLE -> new MmuEvent.Idle();
             case FILL -> new MmuEvent.Filled(page, thread);
-            // "now" is the order of the block of frames.
+            // Frames are freed or allocated. "now" is the log2 of their number.
             case RECYCLE -> new MmuEvent.Recycled(page, 1L << now);
+            // Tags are written. "atomic" says whether the tags of a whole page are initialised or restored.
             case TAG_FILL -> new MmuEvent.TagsFilled(page, atomic, thread);
         };
     }
 
     private static MmuEvent.Entry entry(int asid, long page, int pageBits, int shift) {
         long pages = 1L << (shift - pageBits);
-        return new MmuEvent.Entry(asid, page, pages, ContpteRule.blockSize(pageBits, shift));
+        // The number of neighbouring entries that the contiguous bit joins at this level.
+        int entriesPerContiguousBlock = ContpteRule.blockSize(pageBits, shift);
+        return new MmuEvent.Entry(asid, page, pages, entriesPerContiguousBlock);
     }
 
     /**
@@ -192,7 +216,8 @@ public final class MmuTrace {
      */
     public static @Nullable Descriptor leaf(long bits, int pageSize) {
         int pageBits = Integer.numberOfTrailingZeros(pageSize);
-        return descriptor(bits | PAGE_OR_TABLE, pageBits, pageBits);
+        // Setting PAGE_OR_TABLE turns the block descriptor of a PMD mapping into a page descriptor.
+        return descriptor(bits | PAGE_OR_TABLE, pageBits, /* shift= */ pageBits);
     }
 
     /**
@@ -218,6 +243,7 @@ public final class MmuTrace {
         boolean tagged = memoryType == TAGGED_MEMORY_TYPE;
         boolean executable = !bit(bits, UXN_BIT);
         boolean writable = dirty || bit(bits, DBM_BIT);
+        // Pack the remaining attributes into one int. ATTRIBUTES leaves bit 0 free, so the PXN bit is moved there.
         int attributes = (int) ((bits & ATTRIBUTES) | field(bits, PXN_BIT, 1));
         return new Descriptor(
                 frame,
@@ -235,24 +261,32 @@ public final class MmuTrace {
     }
 
     /**
-     * Decodes a TLBI instruction from its fields CRm and op2.
+     * Decodes a TLBI instruction. Its field CRm says which CPUs it reaches, and whether it takes one address or a
+     * range. Its field op2 says what it invalidates. "Last level" means that cached upper table entries stay.
      *
      * <pre>
-     * CRm: 1 outer shareable, 3 inner shareable, 7 local; 5, 2 and 6 are their range forms
-     * op2: 0 VMALLE1, 1 VAE1, 2 ASIDE1, 3 VAAE1, 5 VALE1, 7 VAALE1
+     * CRm for  address  range       op2  name     ASIDs  addresses  levels
+     * outer       1       5          0   VMALLE1  all    all        all
+     * inner       3       2          1   VAE1     one    given      all
+     * local       7       6          2   ASIDE1   one    all        all
+     *                                3   VAAE1    all    given      all
+     *                                5   VALE1    one    given      last
+     *                                7   VAALE1   all    given      last
      * </pre>
+     *
+     * <p>Outer and inner (shareable) instructions are broadcast to the other CPUs.
      */
     static Invalidated tlbi(int instruction, long operand, int pageBits, int cpu) {
         long crm = field(instruction, 8, 4);
         long op2 = field(instruction, 5, 3);
         boolean range = crm == 2 || crm == 5 || crm == 6;
-        boolean local = crm >= 6;
+        boolean local = crm >= 6; // 6 or 7
         boolean everyAsid = op2 == 0 || op2 == 3 || op2 == 7; // VMALLE1, VAAE1, VAALE1
         boolean everyAddress = op2 % 2 == 0; // VMALLE1, ASIDE1
         boolean lastLevelOnly = op2 >= 4; // VALE1, VAALE1
         int asid = everyAsid ? Invalidated.ANY : (int) (operand >>> ADDRESS_BITS);
         if (everyAddress) {
-            return new Invalidated(asid, 0, Long.MAX_VALUE, Invalidated.ANY, /* lastLevel= */ false, local, cpu);
+            return new Invalidated(asid, /* first= */ 0, /* end= */ Long.MAX_VALUE, /* hint= */ Invalidated.ANY, /* lastLevel= */ false, local, cpu);
         }
         TlbiOperand pages = range ? TlbiOperand.ofRange(operand, pageBits) : TlbiOperand.ofAddress(operand, pageBits);
         return new Invalidated(
@@ -261,12 +295,15 @@ public final class MmuTrace {
 
     /**
      * The pages that a TLBI names, from {@code first} up to but not including {@code end}. A CPU may ignore an
-     * instruction that names another page size (translation granule) than it uses, so {@code end} is then 0.
+     * instruction that names another page size (translation granule) than it uses, so {@code end} is then 0, which
+     * makes the range empty.
      *
-     * @param level the hinted level of the leaf entry; 0 for no hint
+     * @param level the instruction's hint of the page table level at which the address is mapped, where 3 is a PTE and
+     *     2 is a PMD; 0 for no hint
      */
     private record TlbiOperand(long first, long end, long level) {
         private static final int LAST_LEVEL = 3;
+        /** The log2 of the 8 bytes of a descriptor. */
         private static final int DESCRIPTOR_SHIFT = 3;
         private static final int SHIFT_4K = 12;
 
@@ -298,8 +335,9 @@ public final class MmuTrace {
             return SHIFT_4K + 2 * (granule - 1);
         }
 
-        /** Returns the pages that an entry of the hinted level maps. */
+        /** Returns how many pages an entry of the hinted level maps, or {@link Invalidated#ANY} without a hint. */
         long hintedPages(int pageBits) {
+            // A table fills one page, and so has 2^bitsPerLevel entries.
             int bitsPerLevel = pageBits - DESCRIPTOR_SHIFT;
             return level == 0 ? Invalidated.ANY : 1L << ((LAST_LEVEL - level) * bitsPerLevel);
         }
@@ -307,9 +345,11 @@ public final class MmuTrace {
 
     /** Decodes a DSB. The plugin reports no barrier that orders only loads. */
     static Barrier dsb(int instruction, int cpu) {
+        // Only a full barrier, which orders loads as well as stores, waits for earlier TLBIs.
         boolean ordersLoads = bit(instruction, 8);
+        // Bits 10 and 11 give the barrier's domain. The value 1 means non-shareable: this CPU only.
         boolean nonShareable = field(instruction, 10, 2) == 1;
-        return new Barrier(ordersLoads, nonShareable, cpu);
+        return new Barrier(/* full= */ ordersLoads, /* local= */ nonShareable, cpu);
     }
 
     private static long pagesRoundedUp(long bytes, int pageBits) {

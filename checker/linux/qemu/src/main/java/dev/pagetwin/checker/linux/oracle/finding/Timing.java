@@ -20,14 +20,24 @@ import java.util.stream.Stream;
 /**
  * Varies the timing of a failing program, to find its failure again on another build of the kernel.
  *
- * <p>Three arguments of a call depend on the exact build. {@code delay} and {@code resume} say after how many
- * instructions the threads of a race switch, or a signal arrives. {@code fail-nth} makes the call's n-th allocation
- * fail. Any patch can shift the window of a race or add an allocation, so that the recorded values miss. A
- * {@link Finding} is a failure with its programs, and a <i>variant</i> is the same finding with other values. Calls
- * have an {@code index} from 0 here, whereas a {@link Trace} numbers them from 1.
+ * <p>Three arguments of a call depend on the exact build:
  *
- * <p>Budgets are in the unit of {@link Runner#cost()}. The streams of variants are lazy: they end once their consumer
- * has spent the budget on running them.
+ * <ul>
+ *   <li>{@code delay}: after how many instructions of the call a racing thread starts ({@code race}), or the process
+ *       gets SIGKILL ({@code kill});
+ *   <li>{@code resume}: on a call of the racing thread, after how many instructions the first thread goes on;
+ *   <li>{@code fail-nth}: which of the call's allocations fails.
+ * </ul>
+ *
+ * <p>An argument with the value 0 is absent. In the guest, one instruction takes one nanosecond. Any patch can shift
+ * the window of a race or add an allocation, so that the recorded values miss the bug.
+ *
+ * <p>A {@link Finding} is a failure with its programs: possibly some <i>earlier</i> programs, and then the last
+ * program, which fails. A <i>variant</i> is the same finding with other values of the three arguments. Calls have an
+ * {@code index} from 0 here, whereas a {@link Trace} numbers them from 1.
+ *
+ * <p>Budgets are in the unit of {@link Runner#cost()}, an average call. The streams of variants are lazy. The caller
+ * runs each variant as it arrives, which raises the runner's cost, and the stream ends when that cost reaches a limit.
  */
 public final class Timing {
     /** The number of delays that are spread evenly over a call. */
@@ -43,8 +53,8 @@ public final class Timing {
     private static final int NEAR_STEP = 4;
 
     /**
-     * The usual budget for one kind of variant. That covers all races of a shrunk program, but only the last few races
-     * of a long program.
+     * The usual budget for each of the two phases of {@link #variants}. It suffices for all races of a minimised
+     * program, but only for the last few races of a long program.
      */
     public static final int BUDGET = 30_000;
 
@@ -63,31 +73,39 @@ public final class Timing {
      * The result of {@link #replay}.
      *
      * @param exact the outcome of the programs as they are
-     * @param failures one for each title, the recorded failure first
+     * @param failures the distinct failures that were seen. The recorded failure is first, if it was seen
      * @param variants how many other timings were tried
      */
     public record Replay(Outcome exact, List<Finding> failures, int variants) {}
 
     /**
-     * Replays a finding that was recorded on another build. Runs its programs with every oracle, and then tries other
-     * timings until one shows the recorded failure. Any other failure on the way is returned too.
+     * Replays a finding that was recorded on another build. Runs its programs with every check, including the leak
+     * check, and then tries other timings until one shows the recorded failure. Any other failure on the way is
+     * returned too.
      */
     public static Replay replay(Runner runner, Finding finding) {
         return replay(runner, finding, Code.NONE);
     }
 
-    /** Replays a finding, and tries no other timings if its last program runs none of the {@code wanted} code. */
+    /**
+     * Replays a finding, like {@link #replay(Runner, Finding)}.
+     *
+     * @param wanted the kernel code of interest. If the last program runs none of this code, no other timings are
+     *     tried. An empty set means no such restriction
+     */
     public static Replay replay(Runner runner, Finding finding, Code wanted) {
         List<Finding> found = new ArrayList<>();
         // The programs that run before the failing one may have failures of their own.
         for (int i = 0; i < finding.earlier().size(); i++) {
+            // The finding cut off after its i-th program.
             Finding part = finding.through(i);
             collectNewFailures(part, runner.run(part.earlier(), part.program(), /* profile= */ false), found);
         }
         Outcome exact = runner.check(finding.earlier(), finding.program(), Runner.LEAK_READINGS);
+        // code().within(wanted) is the wanted code that the last program has run.
         boolean reachesCode =
                 wanted.isEmpty() || !exact.trace().code().within(wanted).isEmpty();
-        long variants = 0;
+        long variantsTried = 0;
         boolean reproduces = collectNewFailures(finding, exact, found);
         if (!reproduces && !exact.crashed() && reachesCode) {
             // Run variants until a variant shows the recorded failure, and count the variants that have missed it.
@@ -95,34 +113,39 @@ public final class Timing {
                     .takeWhile(
                             variant -> !collectNewFailures(variant, variant.runOn(runner, Runner.LEAK_READINGS), found))
                     .count();
-            variants = contains(found, finding.failure()) ? misses + 1 : misses;
+            // takeWhile() has not counted the variant that has shown the failure.
+            variantsTried = contains(found, finding.failure()) ? misses + 1 : misses;
         }
         // The recorded failure comes first, since false sorts before true.
         found.sort(Comparator.comparing(other -> !other.failure().sameAs(finding.failure())));
-        return new Replay(exact, found, (int) variants);
+        return new Replay(exact, found, (int) variantsTried);
     }
 
     /**
-     * Adds an outcome's failures to {@code found}, unless their titles are there already. Returns whether {@code found}
-     * now has the failure that {@code run} expects.
+     * Adds an outcome's failures to {@code found}, unless {@code found} has the same failure already. Returns whether
+     * {@code found} now has the recorded failure of {@code replayed}, the finding whose programs have given this
+     * outcome.
      */
-    private static boolean collectNewFailures(Finding run, Outcome outcome, List<Finding> found) {
+    private static boolean collectNewFailures(Finding replayed, Outcome outcome, List<Finding> found) {
         // If an earlier program has crashed the kernel, the outcome belongs to that program. Only the programs before
         // it are then "earlier".
-        List<Program> earlier = run.earlier().subList(0, run.programs().lastIndexOf(outcome.program()));
+        int programsBefore = replayed.programs().lastIndexOf(outcome.program());
+        List<Program> earlier = replayed.earlier().subList(0, programsBefore);
         for (Failure failure : outcome.failures()) {
             if (!contains(found, failure)) {
                 found.add(new Finding(earlier, outcome.program(), failure));
             }
         }
-        return contains(found, run.failure());
+        return contains(found, replayed.failure());
     }
 
     private static boolean contains(List<Finding> findings, Failure failure) {
         return findings.stream().anyMatch(finding -> finding.failure().sameAs(failure));
     }
 
-    /** Whether a finding has a race or an injected failure, which another build may miss. */
+    /**
+     * Whether timing affects a finding, that is, whether one of its calls has an argument that depends on the build.
+     */
     public static boolean affects(Finding finding) {
         return finding.programs().stream()
                 .flatMap(program -> program.calls().stream())
@@ -136,6 +159,10 @@ public final class Timing {
         return new Finding(earlier, withoutTimedEvents(finding.program()), finding.failure());
     }
 
+    /**
+     * Removes the timed events from one program. That can leave a call in a state for which the specification does not
+     * define it, and {@code defined()} drops such calls.
+     */
     private static Program withoutTimedEvents(Program program) {
         return program.map(call -> call.with(Arg.RACE, 0)
                         .with(Arg.KILL, 0)
@@ -161,7 +188,8 @@ public final class Timing {
         // Each group of variants is made only when it is reached, since making one takes runs of the kernel.
         List<Supplier<Stream<Finding>>> groups = new ArrayList<>();
         for (int program = finding.earlier().size(); program >= 0; program--) {
-            // Cut the finding off after this program. "startingWith" puts a changed part back into the whole.
+            // Only the last program of a finding can be retimed, so cut the finding off after this program.
+            // finding.startingWith() appends the remaining programs to the retimed part again.
             Finding part = finding.through(program);
             for (int call = part.program().calls().size() - 1; call >= 0; call--) {
                 int index = call;
@@ -185,7 +213,9 @@ public final class Timing {
                 withEachValue(finding, index, Arg.FAIL_NTH, neighbours(call.get(Arg.FAIL_NTH), allocations))
                         .forEach(variants::add);
             }
+            // A call that only sleeps has no window that a patch could shift.
             if (call.has(Arg.DELAY) && call.type() != CallType.SLEEP) {
+                // The trace's points are the moments at which the call drops a lock, and so can be preempted.
                 int[] lockDrops = profile(runner, finding, index).points(index + 1).stream()
                         .mapToInt(Trace.Point::delay)
                         .filter(delay -> delay >= 0 && delay <= Arg.DELAY.max())
@@ -242,7 +272,10 @@ public final class Timing {
         return IntStream.concat(IntStream.of(0), IntStream.rangeClosed(1, max).flatMap(i -> IntStream.of(i, -i)));
     }
 
-    /** Adds to an argument within its bounds, if the call has that argument. */
+    /**
+     * Adds {@code by} to an argument of a call, and keeps the sum within the argument's bounds. A call without that
+     * argument stays as it is.
+     */
     private static Call shifted(Call call, Arg arg, int by) {
         // The least value is 1, since 0 would remove the argument.
         return call.has(arg) ? call.with(arg, Math.max(1, Math.min(arg.max(), call.get(arg) + by))) : call;
@@ -265,22 +298,23 @@ public final class Timing {
 
     /** The variants in which each allocation of the call at {@code index} fails in turn; none if it has no fail-nth. */
     private static Stream<Finding> allocations(Runner runner, Finding finding, int index) {
-        int last = finding.program().calls().get(index).get(Arg.FAIL_NTH); // 0 without an injected failure
-        // Double the number until it exceeds the allocations that the call makes on this kernel.
-        while (last > 0 && last < Arg.FAIL_NTH.max() && reachesAllocation(runner, finding, index, last)) {
-            last = Math.min(2 * last, Arg.FAIL_NTH.max());
+        int lastNth = finding.program().calls().get(index).get(Arg.FAIL_NTH); // 0 without an injected failure
+        // Find the largest fail-nth worth trying: double the recorded number until it exceeds the number of allocations
+        // that the call makes on this kernel.
+        while (lastNth > 0 && lastNth < Arg.FAIL_NTH.max() && reachesAllocation(runner, finding, index, lastNth)) {
+            lastNth = Math.min(2 * lastNth, Arg.FAIL_NTH.max());
         }
-        return withEachValue(finding, index, Arg.FAIL_NTH, IntStream.rangeClosed(1, last));
+        return withEachValue(finding, index, Arg.FAIL_NTH, IntStream.rangeClosed(1, lastNth));
     }
 
     /** Whether the call at {@code index} makes at least {@code nth} allocations, so that a failure is injected. */
     private static boolean reachesAllocation(Runner runner, Finding finding, int index, int nth) {
         Program program = finding.program().with(index, call -> call.with(Arg.FAIL_NTH, nth));
-        Trace.Completion done = runner.run(finding.earlier(), program, /* profile= */ false)
+        Trace.Completion completion = runner.run(finding.earlier(), program, /* profile= */ false)
                 .trace()
                 .completion(index + 1);
         // A call that crashes the kernel reports nothing. Assume that it got that far.
-        return done == null || done.injected();
+        return completion == null || completion.injected();
     }
 
     /**
@@ -297,13 +331,15 @@ public final class Timing {
             IntStream times = timesAround(call.get(Arg.RESUME)).filter(time -> time > 0 && time <= Arg.RESUME.max());
             return withEachValue(finding, index, Arg.RESUME, times);
         }
+        // A call that only sleeps has no window that a patch could shift.
         if (call.type() == CallType.SLEEP) {
             return Stream.empty();
         }
         Trace trace = profile(runner, finding, index);
-        Trace.Completion alone = trace.completion(index + 1);
+        Trace.Completion undisturbedCall = trace.completion(index + 1);
         int recorded = call.get(Arg.DELAY);
-        long undisturbedDuration = alone == null ? 0 : alone.end() - alone.start();
+        // In nanoseconds, and so in instructions. The call has no completion if it has crashed the kernel.
+        long undisturbedDuration = undisturbedCall == null ? 0 : undisturbedCall.end() - undisturbedCall.start();
         // Cover the whole call, and at least twice the recorded delay.
         long duration = Math.max(2L * recorded, undisturbedDuration);
         long span = Math.min(Arg.DELAY.max(), duration);
@@ -315,7 +351,10 @@ public final class Timing {
         return withEachValue(finding, index, Arg.DELAY, delays.distinct());
     }
 
-    /** Records the timing of a run in which the call at {@code index} has no race and no signal. */
+    /**
+     * Runs the programs with the call at {@code index} undisturbed, that is without its race or signal. Returns a trace
+     * that has the timing of each call. {@code defined()} drops any calls that the change has made undefined.
+     */
     private static Trace profile(Runner runner, Finding finding, int index) {
         Program undisturbed =
                 finding.program().with(index, call -> call.with(Arg.RACE, 0).with(Arg.KILL, 0));
