@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class CFile {
     private static final Pattern WORD = Pattern.compile("\\b[A-Za-z_]\\w*\\b");
-    /** A name before a parenthesis. The first in a signature is the function's name. */
+    /** Matches a name before a parenthesis. The first match in a signature is the function's name. */
     private static final Pattern FUNCTION = Pattern.compile("(\\w+)\\s*\\(");
     /** A variable that a macro defines, such as {@code static DEFINE_XARRAY(mte_pages);}. The group is its name. */
     private static final Pattern VARIABLE_FROM_MACRO =
@@ -36,15 +36,24 @@ final class CFile {
     private static final Pattern VARIABLE =
             Pattern.compile("(\\w+)\\s*(?:\\[[^\\]]*\\]\\s*)*(?:=.*)?;\\s*$", Pattern.DOTALL);
 
-    /** The tokens of a prototype (name in group 1) or of an {@code extern} variable (name in group 2). */
+    /**
+     * Matches a prototype such as {@code int f ( void ) ;} (name in group 1), or a variable such as
+     * {@code extern int x ;} (name in group 2). The text must have one space between tokens.
+     */
     private static final Pattern DECLARED =
             Pattern.compile("[\\w *]+ (\\w+) \\( .*|extern [\\w *]+ (\\w+) (?:\\[.*)?;");
 
-    /** The start of a macro, a type, an enumerator or a static definition. */
+    /**
+     * Matches the start of a definition that the linker does not see. The alternatives are a macro, a typedef, a static
+     * definition, a struct or union, and an enumerator. The text must have one space between tokens.
+     */
     private static final Pattern NOT_GLOBAL =
             Pattern.compile("#|typedef |(\\w+ )*static |(struct|union) \\w+ \\{|\\w+( =|$)");
 
-    /** A variable's definition that starts with {@code static} or with a macro call. */
+    /**
+     * Matches a variable's definition that starts with {@code static} or with a macro call. {@link #only} does not
+     * treat such a variable as global.
+     */
     private static final Pattern STATIC_OR_MACRO = Pattern.compile("(?s)\\s*(static\\b|\\w+\\().*");
 
     private final List<String> lines;
@@ -78,6 +87,7 @@ final class CFile {
                 i = end;
                 start = end + 1;
             } else if (line.isBlank() || line.startsWith("#") || line.endsWith("*/")) {
+                // A blank line, a directive or the end of a comment: the next definition starts after it.
                 start = i + 1;
             } else if (opensType(line)) {
                 // Types are not recorded, so skip to the closing brace.
@@ -98,7 +108,10 @@ final class CFile {
         return !isIndented && line.endsWith("{") && !line.contains("=");
     }
 
-    /** Whether a line ends with a semicolon, or is the end of a macro call and is followed by a blank line. */
+    /**
+     * Whether a line ends the definition of a variable. A semicolon does that. A macro call may lack its semicolon, so
+     * a closing parenthesis also does if a blank line follows.
+     */
     private static boolean endsVariable(List<String> lines, int index) {
         String line = lines.get(index);
         boolean nextIsBlank = index + 1 < lines.size() && lines.get(index + 1).isBlank();
@@ -107,6 +120,7 @@ final class CFile {
 
     /** Records a definition, if a name can be found in its lines before {@code headEnd}. */
     private void addPart(int from, int to, int headEnd, boolean function) {
+        // blank() replaces the comments with spaces.
         String head = Lexer.blank(String.join("\n", lines.subList(from, headEnd)), Lexer.Kind.COMMENT);
         String name = function ? functionName(head) : variableName(head);
         if (name != null) {
@@ -125,14 +139,16 @@ final class CFile {
             return macro.group(1);
         }
         Matcher variable = VARIABLE.matcher(definition);
+        // A definition with a parenthesis is taken for a prototype.
         return !definition.contains("(") && variable.find() ? variable.group(1) : null;
     }
 
     /** Maps function names to signatures, which have one space between words. */
     Map<String, String> functions() {
         Map<String, String> heads = new HashMap<>();
-        // A stray bracket hides functions from the token parser. The scan of lines still finds them, so the file gets
-        // as far as clang, which reports the real error.
+        // Start with the functions that the scan of lines has found, and then let the token parser's results replace
+        // them. A stray bracket hides functions from the token parser, but not from the scan. Such a file then still
+        // reaches clang, which reports the real error.
         parts.stream().filter(Part::function).forEach(part -> heads.put(part.name(), spaced(part.head())));
         parsed.functions()
                 .forEach(function -> heads.put(
@@ -180,7 +196,7 @@ final class CFile {
         return Set.copyOf(parsed.words());
     }
 
-    /** The words in the bodies of its functions, in the order of their first use. */
+    /** The tokens in the bodies of the file's functions, in the order of their first use. */
     Set<String> wordsOfCode() {
         Set<String> words = new LinkedHashSet<>();
         parsed.functions().forEach(function -> function.body().forEach(unit -> words.addAll(unit.words())));
@@ -192,7 +208,7 @@ final class CFile {
         return lines.get(number - 1).strip();
     }
 
-    /** Returns the number of the first line outside a directive that has this name, or 0 if there is none. */
+    /** Returns the number of the first line that mentions this name, or 0 if there is none. Directives are skipped. */
     int lineOf(String name) {
         Pattern used = Pattern.compile("\\b" + Pattern.quote(name) + "\\b");
         for (int i = 0; i < lines.size(); i++) {

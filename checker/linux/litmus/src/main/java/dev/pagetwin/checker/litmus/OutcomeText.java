@@ -23,6 +23,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>To keep the rows short, the facts are sorted into two groups. The <em>shared</em> facts have the same value in
  * every outcome, and are printed once beside their call. The <em>varying</em> facts are printed in the row of each
  * outcome, after the number of its runs in each column.
+ *
+ * <p>A <em>case</em> is the test's program for one value of each variable. An {@code any} line of a test stands for an
+ * arbitrary call. A fact's <em>usual</em> value, such as the result of a call that succeeds, is not worth printing.
  */
 final class OutcomeText {
     private static final int MIN_COLUMN_WIDTH = 8;
@@ -68,8 +71,8 @@ final class OutcomeText {
     }
 
     /**
-     * The outcomes in which a call was made. A call may be missing, because a call that was chosen for an {@code any}
-     * line has made it impossible.
+     * The outcomes in which a call was made. A call can be missing from an outcome: the call that replaces an earlier
+     * {@code any} line may have made it impossible.
      */
     private static List<Answer> outcomesWith(int call, List<Answer> outcomes) {
         return outcomes.stream()
@@ -101,6 +104,7 @@ final class OutcomeText {
         failedRows().forEach((row, cases) -> shown.add(reportFailedRow(row.reason, cases)));
         Map<String, String> sharedValues = new LinkedHashMap<>();
         for (Fact fact : sharedFacts) {
+            // A shared fact has the same value in every outcome, so any outcome will do.
             Answer example = outcomesWith(fact.call(), outcomes).get(0);
             sharedValues.putAll(values(List.of(fact), example));
         }
@@ -152,8 +156,10 @@ final class OutcomeText {
     }
 
     /**
-     * The lines that show a call and its shared facts. Negated facts, such as {@code !cont}, come last. A call that
-     * shows nothing of interest has no line.
+     * The lines that show a call and its shared facts. Facts that are printed with a "not" sign, such as {@code !cont},
+     * come last. A call that shows nothing of interest has no line.
+     *
+     * @param beforeFacts the text between the call and its facts
      */
     private List<String> callLines(int call, String beforeFacts) {
         List<String> shared = sharedFacts.stream()
@@ -172,12 +178,13 @@ final class OutcomeText {
     private String text(OutcomeTable.Row row, List<Litmus.Case> cases) {
         String nothingToShow = test.hasAny() ? "every check passes" : "every call succeeds";
         StringJoiner facts = new StringJoiner(" ").setEmptyValue(sharedFacts.isEmpty() ? nothingToShow : "as above");
-        // An unknown fact that the test did not ask for is normally left out. But if all varying facts of the row are
-        // like that, they are printed, or the row would be blank.
+        // Normally a fact is left out if it is unknown and the test did not ask for it. But if that holds for every
+        // varying fact, these facts are printed after all, since the row would otherwise be blank.
         boolean printsUnknownFacts = varyingFacts.stream().allMatch(fact -> isUnknownAndUnasked(fact, row.outcome()));
         for (int call = 0; call < test.calls().size(); call++) {
             String label = test.labels().get(call);
             boolean isMadeHere = !row.outcome().calls().get(call).isEmpty();
+            // Say that a call is missing only if some other row has it.
             if (!isMadeHere && !outcomesWith(call, outcomes).isEmpty()) {
                 facts.add("(call " + label + " is not made)");
                 continue;
@@ -188,6 +195,7 @@ final class OutcomeText {
                 }
             }
         }
+        // The side is a remark such as "only with the patch". EITHER means that there is none.
         String side = row.side() == OutcomeTable.Side.EITHER ? "" : " (" + row.side().text + ")";
         String release = row.release().isEmpty() ? "" : " (model: only as Linux " + row.release() + ")";
         return facts + forCases(cases) + release + side;
@@ -223,7 +231,9 @@ final class OutcomeText {
         return line + "  ";
     }
 
-    /** Names the cases of a row. Empty if the row applies to all of them. */
+    /**
+     * Names the cases of a row, as " for ...". Empty if the row applies to all cases and the test has no {@code any}.
+     */
     private String forCases(List<Litmus.Case> cases) {
         return test.hasAny() || cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
     }

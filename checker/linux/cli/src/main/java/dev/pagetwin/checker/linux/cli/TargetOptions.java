@@ -105,8 +105,11 @@ final class TargetOptions {
     /**
      * Returns the target of {@code --kernel} or {@code --tree}. A kernel image is fetched now, and a tree is built
      * later.
+     *
+     * @param search the options of the search for bugs that the command will run on the kernel
      */
     WholeKernel openKernel(Command command, RunContext context, KernelSearchChoice search) {
+        // Null unless --tree is to be built into a kernel.
         Path tree = sources.treeToBuild();
         if (tree == null) {
             return imageTarget(kernel, command, context, search);
@@ -124,6 +127,7 @@ final class TargetOptions {
      * model), it returns a comparison. The comparison prints a table of outcomes, with one column per kernel or design.
      */
     OpenKernel openForTests(Command command, RunContext context, List<LitmusDesigns.Judged> designs) {
+        // The options of each kernel that the user has given, by the kernel's name.
         Map<String, KernelOptions> named = kernel.byKernel();
         if (named.size() == 1 && designs.isEmpty()) {
             return openKernel(command, context, KernelSearchChoice.NONE).open();
@@ -131,6 +135,8 @@ final class TargetOptions {
         Map<String, KernelTarget> targets = new LinkedHashMap<>();
         named.forEach(
                 (name, options) -> targets.put(name, imageTarget(options, command, context, KernelSearchChoice.NONE)));
+        // The lambda runs the tests on the designs, and adds their columns to the kernels' tables. It is null if there
+        // are no designs.
         return new KernelComparison(
                 targets,
                 designs.isEmpty()
@@ -158,6 +164,8 @@ final class TargetOptions {
                 prepared.vm(),
                 /* base= */ null,
                 options.shellOptions(),
+                // For an unmodified ("stock") kernel, pass the lists of the failures that are known for its release
+                // series.
                 options.isStock() ? StockBaselines.ofSeries(prepared.image().name()) : List.of(),
                 searchSettings(command, search),
                 search.regressions(),
@@ -196,8 +204,8 @@ final class TargetOptions {
     }
 
     /**
-     * Compiles the user's C programs for {@code --kernel}. With {@code --tree} they are compiled later, once the series
-     * is read.
+     * Compiles those of the user's tests that are C programs, if the target is {@code --kernel}. With {@code --tree}
+     * they are compiled later, once the patch series has been read.
      */
     UserTests compile(UserTests tests, Command command, RunContext context) {
         if (!kernel.given()) {
@@ -212,8 +220,9 @@ final class TargetOptions {
     }
 
     /**
-     * Turns off the demand for coverage, unless the user has given {@code --fail-under}. This is for {@code run} and
-     * {@code replay}, whose tests may concern only a small part of a series.
+     * Lets the command pass however little of the patch series the tests have covered, unless the user has given
+     * {@code --fail-under}. This is for {@code run} and {@code replay}, whose tests may concern only a small part of a
+     * series.
      */
     void acceptAnyCoverage(Command command) {
         if (!command.commandLine().getParseResult().hasMatchedOption("--fail-under")) {
@@ -237,6 +246,7 @@ final class TargetOptions {
         if (isStream) {
             return;
         }
+        // read() throws if the file is missing or malformed.
         if (KernelInputs.read(file) instanceof KernelInput.Calls && !wholeKernel()) {
             throw new BadInput(file + ": a program of system calls needs --kernel or --tree");
         }

@@ -58,9 +58,10 @@ public final class WasmInstance {
     private final Instance instance;
     /** The C stack pointer; null if the module does not export one. */
     private final @Nullable GlobalInstance stackPointer;
-    /** The addresses of the probes' variables for the remaining steps and the current line; 0 without probes. */
+    /** The address of the probes' variable that counts the remaining steps down. 0 if there are no probes. */
     private final int stepsAddress;
 
+    /** The address of the probes' variable that holds the number of the current line. 0 if there are no probes. */
     private final int lineAddress;
     /** The set that receives the numbers of the executed lines, or null. */
     private @Nullable BitSet trace;
@@ -98,6 +99,7 @@ public final class WasmInstance {
                 .withMachineFactory(code.machine())
                 .build();
         this.stackPointer = code.has("__stack_pointer") ? instance.exports().global("__stack_pointer") : null;
+        // code.lines() is null if the module has no line probes.
         this.stepsAddress = code.lines() == null ? 0 : address("pt_steps");
         this.lineAddress = code.lines() == null ? 0 : address("pt_line");
     }
@@ -122,7 +124,10 @@ public final class WasmInstance {
         return Math.min(end, firstOfProbes);
     }
 
-    /** An exported function. The host may call it while another call is suspended in an import or a memory access. */
+    /**
+     * Looks up an exported C function. Calls may nest: Java may call the function from an import handler, or while it
+     * handles a memory access of an outer call.
+     */
     public Export export(String name) {
         ExportFunction function = instance.export(name);
         return arguments -> call(function, arguments);
@@ -149,6 +154,7 @@ public final class WasmInstance {
             boolean hasLine = e.getCause() instanceof Trap || e.getCause() instanceof WasmEngineException;
             throw hasLine ? e : toTrap(e);
         } catch (Unsupported e) {
+            // The C code has done something that is not modelled. toTrap() is used only to add the source line.
             throw new Unsupported(List.of(
                     String.valueOf(toTrap(e).getMessage()),
                     "INCONCLUSIVE: this is a limit of pagetwin's stubs, and may be valid in the kernel"));
@@ -163,7 +169,10 @@ public final class WasmInstance {
         }
     }
 
-    /** Records executed line probes in {@code to}; null turns that off. Returns the previous set. */
+    /**
+     * From now on, adds the number of each executed line to the set {@code to}. Null turns that off. Returns the set
+     * that was in use before.
+     */
     public @Nullable BitSet trace(@Nullable BitSet to) {
         BitSet previous = trace;
         trace = to;
@@ -225,10 +234,12 @@ public final class WasmInstance {
     private Trap toTrap(RuntimeException e) {
         LineProbes lines = code.lines();
         boolean ranOutOfSteps = hasProbes() && memory().readInt(stepsAddress) == 0;
+        // The engine adds details after "out of bounds memory access:". Drop them.
         String reason = ranOutOfSteps
                 ? "did not return after " + LineProbes.STEPS + " lines"
                 : String.valueOf(e.getMessage()).replaceFirst("^(out of bounds memory access):.*", "$1");
         String place = lines == null ? "" : lines.place(memory().readInt(lineAddress));
+        // The C functions that were on the stack.
         List<String> functions = code.functions(e);
         return new Trap(
                 (place.isEmpty() ? "" : place + ": ")

@@ -39,6 +39,10 @@ import java.util.function.Predicate;
  *
  * <p>{@link #run} is for designs alone. {@link #runBeside} adds the designs to tables that real kernels have filled. An
  * instance accumulates verdicts, so call only one of these two methods, and only once.
+ *
+ * <p>A <em>claim</em> is a test's assertion about its outcomes. A failure's <em>signature</em> is a line of text that
+ * identifies it, so that equal failures can be recognised. A {@link Compare} says what is compared between a design and
+ * the specification.
  */
 public final class LitmusDesigns {
     /** A design, how it is judged, and the heading of its column. */
@@ -82,7 +86,7 @@ public final class LitmusDesigns {
         this.context = context;
     }
 
-    /** Runs tests without a kernel. */
+    /** Runs tests on the designs alone. The watchdog guards against a design that hangs. */
     public RunResult run(List<Litmus> tests) {
         return Watchdog.watch(() -> runAlone(tests));
     }
@@ -103,6 +107,7 @@ public final class LitmusDesigns {
         StringJoiner conclusion = new StringJoiner("; ").add(FileResults.counts(verdicts));
         caveats.forEach(conclusion::add);
         List<Design> subjects = designs.stream().map(Judged::design).toList();
+        // Says what was tested. At most three designs are named.
         String tested = Phrases.first(3, subjects.stream().map(Scope::subject).toList()) + " against the specification";
         return FileResults.of(results, tested, subjects, conclusion.toString());
     }
@@ -122,6 +127,7 @@ public final class LitmusDesigns {
         boolean failed = results.stream().anyMatch(TestResult::isNewFailure);
         addUntestedCode(results);
         List<String> notes = new ArrayList<>();
+        // The notes on what the tests have and have not checked in each design.
         designs.forEach(subject -> notes.addAll(DesignCoverage.notes(subject.design, failed)));
         return new AddedColumns(columns, new RunResult(results, notes, String.join(", ", caveats), /* json= */ null, /* html= */ null));
     }
@@ -162,6 +168,7 @@ public final class LitmusDesigns {
      * already, the reference design runs too, to mark the kernels' outcomes that the model does not allow.
      */
     private List<ColumnResult> addColumns(Litmus test, JointTable table) {
+        // The reference design is pagetwin's own implementation, and defines what the model allows.
         DesignColumn reference = null;
         if (!table.isEmpty()) {
             reference = DesignColumn.run(test, Designs.reference(), Compare.STATE, context.progress(), context.stop());
@@ -205,15 +212,17 @@ public final class LitmusDesigns {
         boolean diverged = !results.isEmpty();
         // Results with equal signatures count as one failure, so the test takes the signature of its first failure.
         results.add(0, diverged ? verdict.withSignature(results.get(0).signature()) : verdict);
-        // After a failure of the design, a claim that merely cannot be judged is not worth a result.
+        // Add the results of the claims. If the design has failed, add only the claims that are really broken, and not
+        // the claims that merely cannot be judged.
         claims.stream().filter(claim -> !diverged || claim.isNewFailure()).forEach(results::add);
         return results;
     }
 
     private TestResult shrinkAndWrite(Judged subject, DesignFailure failure) {
-        // The two zeros mean that the amount of work is not known.
-        context.progress().at("shrinking a failure of " + subject.heading, 0, 0);
+        // A total of 0 means that the amount of work is not known.
+        context.progress().at("shrinking a failure of " + subject.heading, /* done= */ 0, /* total= */ 0);
         Counterexample counterexample = failure.shrunk(subject.design, subject.compare, context.stop());
+        // failure.origin() says in which test and case the failure occurred.
         return writer.write(counterexample, subject.design, Wrap.words("", failure.origin()));
     }
 

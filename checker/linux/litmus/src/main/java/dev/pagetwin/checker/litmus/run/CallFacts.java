@@ -37,6 +37,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A limit is a known difference between the model and Linux ({@link ReachedLimits}).
  */
 final class CallFacts {
+    // The names of the counters. A name with "vmstat." is a counter of /proc/vmstat.
     static final String PAGES_WRITTEN = "vmstat.pswpout";
     static final String ZEROES_SWAPPED = "vmstat.swpout_zero";
     private static final String PAGES_READ = "vmstat.pswpin";
@@ -63,6 +64,7 @@ final class CallFacts {
     /** The counters whose value in Linux the model cannot tell for this call. */
     private final Set<String> unknownCounters = new HashSet<>();
 
+    /** The call's result, which is 0 unless the call reports another. */
     private String result = "0";
 
     /**
@@ -91,6 +93,7 @@ final class CallFacts {
             case SIGNAL -> addFact(Answer.SIGNAL, remark.value(), /* isInSwap= */ false);
             case TAG -> addFact("tag", remark.value(), /* isInSwap= */ false);
             case DATA -> {
+                // The values arrive page by page, and within a page granule by granule.
                 int va = call.va() + granulesRead / granules.size();
                 int granule = granules.get(granulesRead % granules.size());
                 granulesRead++;
@@ -118,8 +121,8 @@ final class CallFacts {
     }
 
     /**
-     * Notes that the call has returned, and decides now which counters are unknown. Deciding now keeps a limit that a
-     * later call meets from affecting this call's counters.
+     * Notes that the call has returned, and decides which counters are unknown. This must be decided now: a later call
+     * may meet a limit, which must not affect the counters of this call.
      */
     void end(Machine m) {
         addResidency(m, /* sign= */ 1);
@@ -135,8 +138,8 @@ final class CallFacts {
     }
 
     /**
-     * Adds or subtracts the {@code smaps} sizes. They are subtracted at the call's start and added at its end, so the
-     * counter holds the change.
+     * Updates the counters for sizes of {@code /proc/pid/smaps} that the test asks for. Each size is subtracted at the
+     * call's start and added at its end, so its counter holds the change.
      */
     private void addResidency(Machine m, int sign) {
         for (String name : askedFacts) {
@@ -154,6 +157,7 @@ final class CallFacts {
 
     /** Counts an operation that has succeeded. */
     void count(Op op, Machine before, Machine after) {
+        // A write to swap counts only if the page has a slot afterwards.
         if (op instanceof Reclaim.Writeback write && after.slotOf(write.page()) != null) {
             String counter = ReclaimPlans.isZeroFilled(before, write.page()) ? ZEROES_SWAPPED : PAGES_WRITTEN;
             countFolio(counter, before, write.page());
@@ -183,7 +187,10 @@ final class CallFacts {
         }
     }
 
-    /** Counts a read from swap. A zero-filled folio needs no I/O, and does not count. */
+    /**
+     * Counts a read from swap. A zero-filled folio needs no I/O, and does not count. The folio is null if its
+     * allocation has failed.
+     */
     private void countRead(Machine m, @Nullable Pfn folio) {
         if (folio != null && !ReclaimPlans.isZeroFilled(m, folio)) {
             countFolio(PAGES_READ, m, folio);
@@ -206,6 +213,7 @@ final class CallFacts {
         }
     }
 
+    /** Whether the call has done anything that this counter counts. */
     boolean hasCounted(String counter) {
         return counters.containsKey(counter);
     }
@@ -222,6 +230,7 @@ final class CallFacts {
         Map<String, List<String>> shown = new LinkedHashMap<>();
         shown.put(Answer.RESULT, List.of(result));
         shown.putAll(facts.collapsed());
+        // Answer.names() lists the facts of this type of call.
         shown.keySet().retainAll(Set.copyOf(Answer.names(call)));
         return shown;
     }

@@ -45,7 +45,7 @@ public final class Memory {
         this.file = file;
     }
 
-    /** Process A with nothing mapped, and an empty file. */
+    /** The state at the start: only the first process exists, it has nothing mapped, and the file holds zeros. */
     public static Memory initial(Call setup) {
         int pages = setup.get(Arg.PAGES);
         return new Memory(
@@ -64,13 +64,14 @@ public final class Memory {
         return file.size();
     }
 
+    /** Whether each page of the program is a hugetlb page. */
     public boolean hugetlb() {
         return setup.has(Arg.HUGETLB);
     }
 
     /**
-     * See {@link Arg#UNCHECKED}. An unchecked program may make calls that the specification does not define, so its
-     * VMAs here are only a guess.
+     * Whether the program is unchecked ({@link Arg#UNCHECKED}). Such a program may make calls that the specification
+     * does not define, so the VMAs in this state are only a guess.
      */
     public boolean unchecked() {
         return setup.has(Arg.UNCHECKED);
@@ -97,9 +98,13 @@ public final class Memory {
         return anon == null ? file(vma.offset()) : Set.of(anon);
     }
 
-    /** Whether the specification says what this call does in this state. It depends only on the VMAs. */
+    /**
+     * Whether the specification says what this call does in this state. Only the VMAs matter for that, not the contents
+     * of pages.
+     */
     public boolean defines(Call call) {
         Rule rule = call.rule();
+        // The call must stay within the general limits of a program, and meet both conditions of its own rule.
         return Limits.fits(this, call)
                 && rule.precondition().test(this, call)
                 && rule.limit().test(this, call);
@@ -107,6 +112,7 @@ public final class Memory {
 
     /** Whether a VMA maps the file, and that file is on a disk rather than a memfd. */
     boolean onDisk(Vma vma) {
+        // has() is true if an argument differs from its default, and the default file is a memfd.
         return vma.fileBacked() && setup.has(Arg.FILE);
     }
 
@@ -148,7 +154,10 @@ public final class Memory {
         return set(range, i -> change.apply(page(range.page(i))));
     }
 
-    /** Changes, in all processes, the pages that map a part of the file. */
+    /**
+     * This state with a change applied to every page, in any process, that maps one of the {@code len} pages of the
+     * file from {@code offset} on.
+     */
     Memory updateMappers(int offset, int len, UnaryOperator<Page> change) {
         Memory memory = this;
         for (int mm = 0; mm < PROCESSES; mm++) {
@@ -167,10 +176,11 @@ public final class Memory {
     }
 
     /**
-     * Changes pages of the file. As in POSIX, a private mapping may or may not see the change, since it may have got
-     * its own copy by now. So its old contents stay possible.
+     * This state after a write to {@code len} pages of the file. As in POSIX, a private mapping may or may not see the
+     * write, since it may have got its own copy of the page by now. So the old contents stay possible for it.
      */
     Memory writeFile(int offset, int len, UnaryOperator<Content> change) {
+        // page.or(values) adds possible values to a page.
         Memory withPossibleCopies = updateMappers(offset, len, page -> page.vma().shared() ? page : page.or(valuesIfCopied(page)));
         return withPossibleCopies.withFile(offset, len, contents -> Sets.map(contents, change));
     }
@@ -199,7 +209,10 @@ public final class Memory {
         return true;
     }
 
-    /** Merges two states that have the same VMAs. Each page gets the union of its possible contents. */
+    /**
+     * Merges two states that have the same VMAs, for when either state may be the true one. Each page gets the union of
+     * its possible contents.
+     */
     Memory join(Memory other) {
         Memory joined =
                 new Memory(setup, processes, replaced(file, 0, pages(), i -> Sets.union(file(i), other.file(i))));

@@ -38,15 +38,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * written as in a litmus test ({@code mmap mte=yes}), runs all the steps of one system call with nothing in
  * between. The kernel's free choices go the usual way: the call does what it asks for, and no allocation fails. A call
  * that cannot be made in the current state is refused with a {@link BadInput} that says why.
+ *
+ * <p>To run a call, its <em>plan</em> is followed move by move ({@link CallInProgress}). A {@link PlanMove} takes one
+ * step or ends the call, and carries <em>remarks</em>: values that the call reports, such as its result.
  */
 record WholeCall(Call call) implements Moves.Move {
-    /** The kernel's choices, with every operation available and the policy of the newest release. */
+    /** Decides where Linux has a choice: every operation is available, and the policy is that of the newest release. */
     private static final Choosing USUAL = new UsualChoices(op -> true, /* isRecent= */ true);
 
     /**
-     * Matches a value after {@code =} that is written in the notation of steps, as the live page shows them: an address
-     * such as {@code v2}, an offset such as {@code o1}, or a hex digit for a tag or datum. A call needs these as
-     * decimal numbers.
+     * Matches an argument's value that is written as the live page writes it in a step. That is an address such as
+     * {@code v2}, a file offset such as {@code o1}, or one of the hex digits a to f for a tag or a data value. A call
+     * needs these values as decimal numbers.
      */
     private static final Pattern VALUE_OF_STEP = Pattern.compile("(?<==)([vo]\\d+|[a-f])\\b");
 
@@ -81,6 +84,7 @@ record WholeCall(Call call) implements Moves.Move {
         List<String> arguments = CallType.named(line.split(" ", 2)[0]).args().stream()
                 .map(Arg::text)
                 .toList();
+        // Add each of these four arguments that the call takes and the user has left out.
         String complete = near.complete(line, arguments, "mm", "va", "child", "to");
         try {
             return new WholeCall(
@@ -91,6 +95,7 @@ record WholeCall(Call call) implements Moves.Move {
     }
 
     private static boolean isModelled(Call call) {
+        // lacking() names the part of a call that the model does not support, or returns null.
         return CallPlans.lacking(call) == null;
     }
     
@@ -110,14 +115,13 @@ record WholeCall(Call call) implements Moves.Move {
         }
 
         List<Call> usual = new ArrayList<>(AnyCalls.formsOf(type));
-        // The live page displays the first form, so put an interesting form first. For mmap, that is a tagged mapping.
-        // For other calls, it is a form with a non-default argument. A key of false sorts first.
-        usual.sort(
-                Comparator.comparing(form -> type == CallType.MMAP ? !form.has(Arg.MTE) : form.equals(Call.of(type))));
+        // The live page displays the first form, so move the dull forms to the end (false sorts before true).
+        usual.sort(Comparator.comparing(form -> isDull(type, form)));
         if (type == CallType.MMAP) {
             // The usual forms have no shared mapping.
             usual.add(usual.get(0).with(Arg.MAP, "shared"));
         }
+        // Aim each form at the selected page. near.hole() is an unmapped address, as the destination of a move.
         List<Call> forms = usual.stream()
                 .map(form -> form.with(Arg.MM, mm.index())
                         .with(Arg.VA, near.va().index())
@@ -134,6 +138,11 @@ record WholeCall(Call call) implements Moves.Move {
                 .distinct()
                 .map(WholeCall::new)
                 .toList();
+    }
+
+    /** Whether a form shows little: an mmap without tags, or another call with only default arguments. */
+    private static boolean isDull(CallType type, Call form) {
+        return type == CallType.MMAP ? !form.has(Arg.MTE) : form.equals(Call.of(type));
     }
 
     @Override
@@ -177,6 +186,8 @@ record WholeCall(Call call) implements Moves.Move {
     private void requireEffect(@Nullable PlanMove last, CallInProgress ended, Machine start) {
         if (last == null) {
             List<String> unfinished = Finishing.unfinished(start);
+            // unfinished lists other work in progress, for which the call may be waiting. Each text follows the words
+            // "... is not possible: ".
             throw refusal(
                     unfinished.isEmpty()
                             ? "one of its steps is not, or the machine has no room"
