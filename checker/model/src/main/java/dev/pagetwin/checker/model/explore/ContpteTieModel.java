@@ -32,8 +32,12 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks that the implementation refines {@link ContpteBlocks}, the core (small specification) of contiguous PTEs. This
- * check is called a tie. It runs the implementation, since the full specification has no {@code PTE_CONT}.
+ * Checks that the implementation does only what {@link ContpteBlocks} allows. That class is a <em>core</em>: a small
+ * specification of one subsystem, here of blocks of contiguous PTEs. A check against a core is called a <em>tie</em>.
+ * This tie searches the states of the implementation, because the full specification has no {@code PTE_CONT}.
+ *
+ * <p>A <em>preset</em> is a machine size with a set of allowed operations. To <em>fold</em> a block is to set
+ * {@code PTE_CONT} in all its PTEs.
  *
  * <p>The search takes every operation in every state. An <em>action</em> is the number of an operation. For each
  * operation, a {@link ContpteExplainer} must find steps of the core that match the operation's PTE writes and TLB
@@ -41,25 +45,30 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * for the dirty bit, and once for the young bit.
  *
  * <p>If the preset has races, each operation is taken again with a store by another CPU, once before each read and each
- * write of a PTE in the blocks that the operation writes. If the preset has aging, a load races in the same way.
+ * write of a PTE in the blocks that the operation writes. If the preset has aging (the kernel clears young bits), a
+ * load races in the same way.
  *
- * <p>The tie shows that the writes are safe. It does not show that they do what was asked. For example, a fold (setting
- * {@code PTE_CONT} on a block) may wrongly change a PTE's page or permissions. That fold passes as long as the block
- * ends up uniform. The tie does not see:
+ * <p>The tie shows that the writes are safe. It does not show that they do what was asked. For example, a fold may
+ * wrongly change a PTE's page or permissions. That fold passes as long as the PTEs of the block agree with each other
+ * afterwards. The tie does not see:
  *
  * <ul>
  *   <li>PMD mappings, and PTEs that are not valid, such as swap entries and {@code PROT_NONE};
  *   <li>what a read of a PTE returns, with or without the lock;
- *   <li>a dirty bit once its PTE is cleared for good, which the kernel's generic code must pass to the folio;
- *   <li>the flush after a change in place, since the core's TLB has no permissions;
+ *   <li>whether the dirty bit of a removed PTE is passed on to its folio, which is the job of the kernel's generic
+ *       code;
+ *   <li>whether the TLB is flushed after the permissions of a valid PTE change, since the core's TLB has no
+ *       permissions;
  *   <li>the states in the middle of a loop over a folded block, which is one step of the core;
- *   <li>a TLB. The implementation has none, so the core's step {@code walk} is never taken.
+ *   <li>the contents of a TLB. The implementation has no TLB, so the core's step {@code walk}, which fills it, is never
+ *       taken.
  * </ul>
  */
 public final class ContpteTieModel extends TieModel {
     /** The counter of the transitions in which another CPU has set a bit in a PTE. */
     static final String RACED = "raced transitions";
 
+    /** The names of the search's counters: one for each step of the core, and then {@link #RACED}. */
     private static final List<String> COUNTERS = Stream.concat(
                     CoreStep.namesOf(ContpteBlocks.class).stream(), Stream.of(RACED))
             .toList();
@@ -68,13 +77,14 @@ public final class ContpteTieModel extends TieModel {
 
     /** @throws IllegalArgumentException unless the tie {@link #covers} the preset */
     public ContpteTieModel(Preset preset, Design design) {
+        // A Question holds the settings of the search.
         super(Question.all(preset, design, /* symmetry= */ false), ContpteBlocks.class, covers(preset));
         this.design = design;
     }
 
     /**
      * Whether the core applies to a preset: it has contpte blocks, and a CPU that needs a TLB flush when a block is
-     * folded. A CPU with break-before-make level 3 does not.
+     * folded. A CPU with break-before-make (BBM) level 3 needs no flush, so the core's rules are too strict for it.
      */
     public static boolean covers(Preset preset) {
         Bounds bounds = preset.bounds();
@@ -86,7 +96,6 @@ public final class ContpteTieModel extends TieModel {
         return design.name() + " in " + question.preset().name();
     }
 
-    /** How often each step of the core was taken, and then {@link #RACED}. */
     @Override
     public List<String> counters() {
         return COUNTERS;
@@ -97,19 +106,30 @@ public final class ContpteTieModel extends TieModel {
         return new ContpteExpander();
     }
 
-    /** The valid PTEs of the loaded state as the core sees them, with either the dirty or the young bit. */
-    private record CoreView(ContpteStates states, Map<Address, Pte> ptes) {}
+    /**
+     * The state that is being expanded, as the core sees it when it tracks either the dirty or the young bit.
+     *
+     * @param reader translates the kernel's page tables into the core's terms
+     * @param ptes the valid PTEs that the reader has found
+     */
+    private record CoreView(ContpteStates reader, Map<Address, Pte> ptes) {}
 
     /** The effects of one run with a race. Runs with equal effects count as one transition. */
     private record RaceOutcome(List<HardwareEvent> events, Snapshot state) {}
 
-    /** Expands snapshots of the implementation. No specification runs; the kernel itself rejects operations. */
+    /**
+     * Computes the successors of a state. A state is here only a snapshot of the implementation. No specification runs
+     * beside it, so the implementation alone decides which operations are rejected.
+     */
     private final class ContpteExpander extends MachineExpander {
         /** The specification's state at boot, which {@link #load} needs to read the kernel's state as a machine. */
         private final Machine boot;
 
         private final Kernel kernel;
+
+        /** The checker's view of {@link #kernel}, through which operations are run. */
         private final Implementation impl;
+
         private final Snapshot bootSnapshot;
 
         /** Two readers of the kernel's page tables: one for the dirty bit, one for the young bit. */
@@ -122,6 +142,7 @@ public final class ContpteTieModel extends TieModel {
         private Snapshot loaded;
 
         ContpteExpander() {
+            // Each worker thread has its own expander, and gets its own handle on the cache of checked states.
             super(ContpteTieModel.this.question, ContpteTieModel.this.actionTable, cache.forAnotherWorker());
             Bounds bounds = question.preset().bounds();
             this.boot = Machine.boot(bounds);
@@ -143,10 +164,11 @@ public final class ContpteTieModel extends TieModel {
         public void load(long[] words, int from, int length) {
             loaded = Snapshot.unpacked(words, from, length);
             kernel.restore(loaded);
+            // The inherited field machine holds the loaded state in the form of the specification.
             machine = impl.machine(boot);
             loadedViews.clear();
-            for (ContpteStates states : readers) {
-                loadedViews.add(new CoreView(states, states.ptes()));
+            for (ContpteStates reader : readers) {
+                loadedViews.add(new CoreView(reader, reader.ptes()));
             }
         }
 
@@ -156,7 +178,8 @@ public final class ContpteTieModel extends TieModel {
         @Override
         public @Nullable String violation() {
             CoreView view = loadedViews.get(0);
-            return violationOf(view.states().coreWith(view.ptes()));
+            // Build the core's state from the PTEs. The result is null if no invariant is broken.
+            return violationOf(view.reader().coreWith(view.ptes()));
         }
 
         /** A tie does not check progress. */
@@ -175,6 +198,7 @@ public final class ContpteTieModel extends TieModel {
                     sink.broken(action, "throws " + e);
                     kernel.restore(loaded);
                 }
+                // The inherited field variant holds the raced form of the action while that form is taken.
                 variant = null;
             }
         }
@@ -184,6 +208,7 @@ public final class ContpteTieModel extends TieModel {
             if (impl.run(actionTable.op(action)) instanceof Result.Rejected) {
                 return;
             }
+            // These are the accesses of another CPU to the blocks that the operation has just written.
             Set<PteRace> races =
                     question.preset().hasRaces() ? impl.raceWindows().inWrittenBlocks() : Set.of();
             emitIfExplained(action, kernel.snapshot(loaded), sink);
@@ -209,6 +234,7 @@ public final class ContpteTieModel extends TieModel {
             Set<RaceOutcome> outcomes = new HashSet<>();
             for (boolean beforeWrite : List.of(true, false)) {
                 int accessNumber = 0;
+                boolean hasRacedWithinOperation;
                 do {
                     accessNumber++;
                     Op raced = new Raced(actionTable.op(action), race.at(beforeWrite, accessNumber));
@@ -218,22 +244,25 @@ public final class ContpteTieModel extends TieModel {
                     impl.run(raced);
                     RaceOutcome outcome = new RaceOutcome(impl.events(), kernel.snapshot(loaded));
                     boolean hardwareSetBit = outcome.events().stream().anyMatch(HardwareEvent.Marked.class::isInstance);
+                    // Skip a race that has set no bit, or whose outcome was seen at another moment.
                     if (hardwareSetBit && outcomes.add(outcome)) {
                         sink.count(COUNTERS.indexOf(RACED));
                         emitIfExplained(action, outcome.state(), sink);
                     }
-                    // The loop ends when the operation has fewer than `accessNumber` PTE accesses, so that the race
-                    // comes too late.
-                } while (impl.raceOverlapped());
+                    // If the operation makes fewer than accessNumber such accesses, the race comes after its end.
+                    hasRacedWithinOperation = impl.raceOverlapped();
+                } while (hasRacedWithinOperation);
             }
         }
 
         /** Emits the state that the kernel has just reached, if the core explains how it got there. */
         private void emitIfExplained(int action, Snapshot after, Sink sink) {
             for (CoreView view : loadedViews) {
+                // The explainer passes the name of each step of the core that it uses to the lambda, which counts it.
                 ContpteExplainer explainer = new ContpteExplainer(
-                        view.states(), view.ptes(), currentStep(action), step -> sink.count(COUNTERS.indexOf(step)));
+                        view.reader(), view.ptes(), currentStep(action), step -> sink.count(COUNTERS.indexOf(step)));
                 if (!explainer.explains(impl.events())) {
+                    // No steps of the core match the PTE writes and TLB flushes, so the tie fails.
                     sink.broken(action, LEAVES_THE_CORE);
                     return;
                 }
@@ -245,6 +274,7 @@ public final class ContpteTieModel extends TieModel {
         private void emit(int action, Snapshot state, Sink sink) {
             long[] words = new long[state.packedWords()];
             state.pack(words, 0);
+            // This computes the hash into the inherited field key, whose two halves are hi() and lo().
             key.of(words, 0, words.length);
             sink.next(action, key.hi(), key.lo(), words, 0, words.length);
         }

@@ -41,7 +41,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A <em>flag</em> is one bit, and a <em>nibble</em> is four: enough for an enum constant, a tag or a data value. The
  * <em>ghost</em> of an address is the specification's record of what user space has stored there. A <em>leaf</em> is a
- * PMD mapping.
+ * PMD mapping. An enum constant is stored as its ordinal. An {@link IdMap} is immutable, and {@code with} returns a
+ * copy that has one more entry.
  */
 final class MachineDecoder {
     /** The state at boot. A decoded state is built by adding to its maps. */
@@ -62,7 +63,7 @@ final class MachineDecoder {
         this.idBits = MachineEncoder.idBits(bounds);
     }
 
-    /** Decodes the state at the start of these words. */
+    /** Decodes the state that begins at {@code words[from]}. The state need not use all {@code length} words. */
     Machine get(long[] words, int from, int length) {
         in.load(words, from, length);
         // The flag before each address space says whether its process exists.
@@ -70,7 +71,8 @@ final class MachineDecoder {
         IdMap<Pfn, Folio> folios = boot.folios();
         IdMap<Pfn, Page> pages = boot.pages();
         for (int i = 0; i < bounds.pages(); i++) {
-            if (flag()) {
+            boolean isFirstFrameOfFolio = flag();
+            if (isFirstFrameOfFolio) {
                 folios = folios.with(Pfn.of(i), folio());
             }
             pages = pages.with(Pfn.of(i), page());
@@ -79,7 +81,8 @@ final class MachineDecoder {
         IdMap<SlotId, Tags> savedTags = boot.tagStore().saved();
         for (int i = 0; i < bounds.slots(); i++) {
             slots = slots.with(SlotId.of(i), new Slot(SlotState.values()[nibble()], /* data= */ nibble()));
-            if (flag()) {
+            boolean hasSavedTags = flag();
+            if (hasSavedTags) {
                 savedTags = savedTags.with(SlotId.of(i), tags());
             }
         }
@@ -102,7 +105,8 @@ final class MachineDecoder {
         IdMap<Va, Leaf> leaves = emptyMm.leaves();
         for (int i = 0; i < bounds.vas(); i++) {
             Va va = Va.of(i);
-            if (flag()) {
+            boolean hasVma = flag();
+            if (hasVma) {
                 vmas = vmas.with(va, vma());
             }
             Pte pte = pte();
@@ -175,7 +179,7 @@ final class MachineDecoder {
                         /* size= */ number(),
                         /* next= */ flag() ? va() : null,
                         /* back= */ flag());
-            case TypeCodes.CALL_FORKING -> new Call.Forking(MmId.of(number()), va());
+            case TypeCodes.CALL_FORKING -> new Call.Forking(/* child= */ MmId.of(number()), /* next= */ va());
             case TypeCodes.CALL_ZAPPING ->
                 new Call.Zapping(/* first= */ va(), /* last= */ va(), ZapReason.values()[nibble()]);
             case TypeCodes.CALL_COLLAPSING ->
@@ -221,6 +225,7 @@ final class MachineDecoder {
         return Tags.of(tags);
     }
 
+    /** Reads the shmem file: for each offset, its page cache entry and then its ghost. */
     private SharedFile file() {
         SharedFile file = boot.file();
         for (int i = 0; i < bounds.offsets(); i++) {

@@ -26,12 +26,19 @@ import org.checkerframework.checker.nullness.qual.EnsuresNonNullIf;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Encodes specification states as bit strings, which {@link MachineDecoder} reads. Two states are equal exactly if
- * their encodings are. {@code MachineEncoderTest} fails if a component of the state is missing here. Not thread-safe.
+ * Encodes states of the specification as bit strings, so that the exhaustive search can hash and store them.
+ * {@link MachineDecoder} reads them back. Two states are equal exactly if their encodings are.
+ * {@code MachineEncoderTest} fails if a component of the state is missing here. Not thread-safe.
  *
  * <p>Each private method appends the value that it is named after. A <em>flag</em> is one bit, and a <em>nibble</em> is
  * four. An optional value is a flag, followed by the value if there is one. The <em>ghost</em> of an address is the
- * specification's record of what user space has stored there. A <em>leaf</em> is a PMD mapping.
+ * specification's record of what user space has stored there. A <em>leaf</em> is a PMD mapping. A <em>call</em> is a
+ * system call or page fault that a process has begun and not finished. PTEs, calls and file entries come in several
+ * types, so each starts with one of the {@link TypeCodes}.
+ *
+ * <p>The encoding is divided into <em>sections</em>: one for each address space, frame and swap slot, and a last one
+ * for the shmem file and the swap devices. {@link Canonicalizer} later reorders the sections and renumbers the ids in
+ * them. For that reason ids are written with {@code putId}, which records where they are.
  */
 final class MachineEncoder {
     /** The width of an enum constant, a tag, a data value, a folio order and the type of a call. */
@@ -48,17 +55,21 @@ final class MachineEncoder {
     }
 
     /** The width of an id, and of a length in pages. */
-    static int idBits(Bounds b) {
+    static int idBits(Bounds bounds) {
         // A length can be as large as vas() itself, so it needs one more value than an address.
-        return Bits.width(Collections.max(List.of(b.mms(), b.vas() + 1, b.pages(), b.slots(), b.offsets())));
+        int lengths = bounds.vas() + 1;
+        int mostValues =
+                Collections.max(List.of(bounds.mms(), lengths, bounds.pages(), bounds.slots(), bounds.offsets()));
+        return Bits.width(mostValues);
     }
 
     /**
-     * Appends a state, in the sections that {@link Canonicalizer} reorders.
+     * Appends a state, section by section.
      *
      * @throws IllegalArgumentException if the state has other bounds
      */
     void put(Machine m) {
+        // The comparison by identity is only a shortcut, since this runs for every state.
         if (m.bounds() != bounds && !m.bounds().equals(bounds)) {
             throw new IllegalArgumentException("found " + m.bounds() + ", expected " + bounds);
         }
@@ -68,6 +79,7 @@ final class MachineEncoder {
         }
         for (int i = 0; i < bounds.pages(); i++) {
             out.beginSection();
+            // A folio is recorded at its first frame. For any other frame it is null.
             folio(m.folios().get(Pfn.of(i)));
             page(m.page(Pfn.of(i)));
         }
@@ -107,6 +119,7 @@ final class MachineEncoder {
             }
             if (pin != null) {
                 pfn(pin.page());
+                // A pin is placed if its address has been neither unmapped nor moved since the pin was taken.
                 flags(pin.write(), pin.placed());
             }
             if (leaf != null) {
@@ -140,6 +153,7 @@ final class MachineEncoder {
             nibble(present.prot().ordinal());
             flags(present.tagged(), present.dirty());
             nibble(present.age().ordinal());
+            // This says whether the PTE waits for tag storage.
             flag(present.waits());
         } else if (pte instanceof Pte.Swap swap) {
             nibble(TypeCodes.PTE_SWAP);
@@ -166,6 +180,7 @@ final class MachineEncoder {
             optionalPfn(fault.page());
             flag(fault.bypass());
         } else if (call instanceof Call.Reserving fault) {
+            // This is a fault that reserves tag storage for a folio.
             nibble(TypeCodes.CALL_RESERVING);
             va(fault.va());
             pfn(fault.page());
@@ -207,9 +222,11 @@ final class MachineEncoder {
             pfn(fault.to());
             flag(fault.unshare());
         } else if (call instanceof Call.Poking poke) {
+            // This is a ptrace call that has written a tag, and has yet to mark the page dirty.
             nibble(TypeCodes.CALL_POKING);
             pfn(poke.page());
         } else if (call instanceof Call.Installing fault) {
+            // This is a swap fault that has freed the slot, and has yet to set the PTE.
             nibble(TypeCodes.CALL_INSTALLING);
             va(fault.va());
             slot(fault.slot());
@@ -225,10 +242,10 @@ final class MachineEncoder {
         }
         nibble(folio.order());
         nibble(folio.lock().ordinal());
-        Destination to = folio.to();
-        if (putPresence(to)) {
-            pfn(to.page());
-            flags(to.moved(), to.empty());
+        Destination migratesTo = folio.to();
+        if (putPresence(migratesTo)) {
+            pfn(migratesTo.page());
+            flags(migratesTo.moved(), migratesTo.empty());
         }
         SlotId slot = folio.slot();
         flags(folio.dirty(), folio.writeback(), slot != null);
@@ -295,6 +312,7 @@ final class MachineEncoder {
         number(va.index());
     }
 
+    /** Appends an address, a file offset or a length. These are never renumbered, so they do not count as ids. */
     private void number(int value) {
         out.putChecked(value, idBits);
     }

@@ -12,18 +12,19 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks the locking of one instance of a design, in Java or C, as lockdep does. There are two rules:
+ * Checks the locking of one instance of a design (an implementation under test, in Java or C), as Linux's lockdep does.
+ * There are two rules:
  *
  * <ul>
- *   <li>A hook (a method that core mm calls) returns with no lock held.
+ *   <li>A hook (a method of the design that the kernel calls) returns with no lock held.
  *   <li>Locks are always taken in the same order.
  * </ul>
  *
- * <p>A design runs on one thread here, so it never really deadlocks. Instead, each time that it waits for a lock while
- * it holds others, this class records an {@link Order}. If the recorded orders form a cycle, such as "B under A" and "A
- * under B", tasks that ran them at once could deadlock, and that is a violation. A cycle is harmless if two of its
- * orders were taken under a common outer lock, because they cannot run at once. A trylock never waits, so it records no
- * order.
+ * <p>A design runs on one thread here, so it never really deadlocks. Instead, each time that the design takes a lock
+ * while it holds others, this class records an {@link Order}: the held locks and the new lock. If the recorded orders
+ * form a cycle, then tasks that ran them at once could deadlock, and that is a violation. An example is "B under A" (B
+ * was taken while A was held) together with "A under B". A cycle is harmless if two of its orders were taken under a
+ * common lock, because that lock keeps the two from running at once. A trylock never waits, so it records no order.
  *
  * <p>Not thread-safe.
  */
@@ -31,27 +32,30 @@ public final class LockRules {
     /** The locks that are held now, the outermost first. */
     private final List<Taken> held = new ArrayList<>();
 
+    /** The distinct orders that were recorded so far. */
     private final List<Order> orders = new ArrayList<>();
+
+    /** Names a lock and the line that took it, for the message of a violation. */
     private final Function<Taken, String> describe;
 
     private boolean hasBeenBusy;
 
     /**
-     * For each lock, its <em>outer locks</em>. Lock A is an outer lock of B if A was held during all the time that B
-     * was held.
+     * For each lock, its <em>outer locks</em>. Lock A is an outer lock of B if A has so far been held whenever B was
+     * held. Only {@link #isBusy} uses this.
      */
     private final Map<Object, Set<Object>> outerLocks = new HashMap<>();
 
     /**
      * One acquisition of a lock.
      *
-     * @param lock equal for the same lock, and for both halves of a read-write lock
-     * @param place where it was taken, in a form that only the design's describing function reads
+     * @param lock identifies the lock by {@code equals}. The read half and the write half of a lock count as one lock
+     * @param place where the lock was taken. This class only passes the value on to its {@code describe} function
      * @param shared whether other readers may hold it too
      */
     public record Taken(Object lock, Object place, boolean shared) {}
 
-    /** A lock that was waited for while others were held, the outermost first. */
+    /** Records that the lock {@code next} was taken while the locks in {@code held} were held, the outermost first. */
     public record Order(List<Taken> held, Taken next) {
         /** The acquisition of this lock among the held ones, or null. */
         private @Nullable Taken findHeld(Object lock) {
@@ -81,9 +85,13 @@ public final class LockRules {
     public static final class Violation extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
+        /** The rule that is broken. {@link DesignPromise} lists the rules that a design must follow. */
         private final DesignPromise promise;
 
-        /** For a wrong order, the acquisitions of the cycle, starting with the running hook's. */
+        /**
+         * For a wrong order, one phrase such as "B under A" for each order of the cycle. The first phrase is about the
+         * running hook. Empty for any other violation.
+         */
         private final transient List<String> cycle;
 
         private Violation(DesignPromise promise, String message, List<String> cycle) {
@@ -97,7 +105,7 @@ public final class LockRules {
             return cycle.isEmpty() ? String.valueOf(getMessage()) : "takes " + cycle.get(0);
         }
 
-        /** What earlier hooks did to complete the cycle. */
+        /** The phrases for the orders that earlier hooks have contributed to the cycle. */
         public List<String> earlier() {
             return cycle.stream().skip(1).toList();
         }
@@ -131,25 +139,30 @@ public final class LockRules {
      * @throws Violation if earlier hooks have taken the locks in the opposite order
      */
     public void acquire(Taken next, boolean waits) {
-        if (waits && !held.isEmpty() && !holds(next.lock()) && isNewOrder(next)) {
-            List<Order> cycle = new ArrayList<>(List.of(new Order(List.copyOf(held), next)));
-            if (closesCycle(cycle)) {
-                throw wrongOrder(cycle);
+        // Taking a lock again that is held already makes no order.
+        boolean waitsUnderOtherLocks = waits && !held.isEmpty() && !holds(next.lock());
+        if (waitsUnderOtherLocks && isNewOrder(next)) {
+            Order newOrder = new Order(List.copyOf(held), next);
+            List<Order> chain = new ArrayList<>(List.of(newOrder));
+            if (extendToCycle(chain)) {
+                throw wrongOrder(chain);
             }
-            orders.add(cycle.get(0));
+            orders.add(newOrder);
         }
-        // Only the locks that are held now can remain outer locks of the new lock.
-        Set<Object> outer = new HashSet<>();
-        held.forEach(taken -> outer.add(taken.lock()));
-        outerLocks.computeIfAbsent(next.lock(), lock -> outer).retainAll(outer);
+        // When a lock is first taken, all held locks become its outer locks. Each later time, it loses the outer locks
+        // that are not held.
+        Set<Object> heldNow = new HashSet<>();
+        held.forEach(taken -> heldNow.add(taken.lock()));
+        Set<Object> outer = outerLocks.computeIfAbsent(next.lock(), lock -> heldNow);
+        outer.retainAll(heldNow);
         // Tell BusyLock, which simulates another CPU holding a lock, about this acquisition.
         BusyLock.taken(next.lock());
         held.add(next);
     }
 
     /**
-     * Decides whether a trylock fails because another CPU holds the lock; see {@link BusyLock}. No other CPU can hold
-     * it in these cases:
+     * Decides whether a trylock fails. A test can ask {@link BusyLock} to pretend that another CPU holds a lock. That
+     * is not done in these cases, where no other CPU could hold the lock:
      *
      * <ul>
      *   <li>No hook has taken the lock yet, so it may be new.
@@ -160,6 +173,7 @@ public final class LockRules {
     public boolean isBusy(Taken wanted) {
         Set<Object> outer = outerLocks.get(wanted.lock());
         if (outer == null) {
+            // No hook has taken the lock yet.
             return false;
         }
         boolean othersAreExcluded =
@@ -185,9 +199,10 @@ public final class LockRules {
      *
      * @return whether such a cycle exists; {@code chain} then holds it
      */
-    private boolean closesCycle(List<Order> chain) {
+    private boolean extendToCycle(List<Order> chain) {
         Object wanted = chain.get(chain.size() - 1).next().lock();
-        if (chain.size() > 1 && chain.get(0).findHeld(wanted) != null) {
+        boolean isHeldByFirstTask = chain.size() > 1 && chain.get(0).findHeld(wanted) != null;
+        if (isHeldByFirstTask) {
             return true;
         }
         for (Order holder : orders) {
@@ -196,7 +211,7 @@ public final class LockRules {
                     && !chain.contains(holder)
                     && chain.stream().noneMatch(holder::excludes)) {
                 chain.add(holder);
-                if (closesCycle(chain)) {
+                if (extendToCycle(chain)) {
                     return true;
                 }
                 chain.remove(chain.size() - 1);
@@ -208,6 +223,8 @@ public final class LockRules {
     /** Describes a cycle, as in "takes B under A, but earlier took A under B". */
     private Violation wrongOrder(List<Order> cycle) {
         List<String> parts = new ArrayList<>();
+        // Each order holds the lock that the previous order waits for, and its phrase names that lock after "under".
+        // The order before the first is the last.
         Order waiter = cycle.get(cycle.size() - 1);
         for (Order order : cycle) {
             Taken outer = order.findHeld(waiter.next().lock());
@@ -240,8 +257,10 @@ public final class LockRules {
 
     /** If lock A is released while B stays held, as in hand-over-hand locking, A is no longer an outer lock of B. */
     private void forgetOuterLocksThatAreGone() {
-        held.forEach(
-                inner -> outerLocks.getOrDefault(inner.lock(), new HashSet<>()).removeIf(outer -> !holds(outer)));
+        for (Taken inner : held) {
+            Set<Object> outerOfInner = outerLocks.getOrDefault(inner.lock(), new HashSet<>());
+            outerOfInner.removeIf(outer -> !holds(outer));
+        }
     }
 
     public boolean holds(Object lock) {
@@ -274,11 +293,14 @@ public final class LockRules {
     public void requireNoneHeld() {
         if (!held.isEmpty()) {
             throw new Violation(
-                    DesignPromise.UNLOCKS, "returns with a lock held: " + describe.apply(held.get(0)), List.of());
+                    DesignPromise.UNLOCKS, "returns with a lock held: " + describe.apply(held.get(0)), /* cycle= */ List.of());
         }
     }
 
-    /** The orders seen so far. They decide later verdicts, so they are a part of the design's state. */
+    /**
+     * The orders seen so far. Whether a later acquisition is a violation depends on them, so they are saved with the
+     * design's state.
+     */
     public List<Order> orders() {
         return List.copyOf(orders);
     }

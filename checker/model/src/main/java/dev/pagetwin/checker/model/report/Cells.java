@@ -28,10 +28,12 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes one state in words, for the timelines that {@link Lanes} builds. Each object (a process, an address, a page
- * frame, a swap slot and so on) gets a list of attributes, such as
- * {@code ["VMA rw mte", "-> p0 rw tagged", "not pinned"]} for an address. An object's key consists of its
- * {@link LaneKind} and the name that the timeline shows. An object always has the same number of attributes in the same
+ * Describes one state in words, for the timelines that {@link Lanes} builds. A timeline, or <em>lane</em>, shows how
+ * one object changes from step to step, and a <em>cell</em> is its description in one state. Each object (a process, an
+ * address, a page frame, a swap slot and so on) gets a list of attributes, such as
+ * {@code ["VMA rw mte", "-> p0 rw tagged", "not pinned"]} for an address. An object's key comes from
+ * {@code LaneKind.named}, which takes the name that the timeline shows, and perhaps the object's id. An id prints as
+ * its <em>symbol</em>, such as {@code p0} for frame 0. An object always has the same number of attributes in the same
  * order, so two states can be compared attribute by attribute.
  *
  * <p>The specification's record of what user space has stored is left out.
@@ -96,7 +98,10 @@ final class Cells {
         }
     }
 
-    /** Adds a page frame. Only the head page of a folio shows the folio's flags. */
+    /**
+     * Adds a page frame. A folio is recorded at its head page. For a tail page or a free frame the folio is null, and
+     * its flags read as unset.
+     */
     private void addPage(Machine m, Pfn pfn, Page page) {
         Folio folio = m.folios().get(pfn);
         SlotId slot = folio == null ? null : folio.slot();
@@ -117,6 +122,7 @@ final class Cells {
 
     private void addSlots(Machine m) {
         m.slots().forEach((id, slot) -> {
+            // The content is the slot's data and saved tags, in the form of a page.
             String content = slotContentText(ReportedMachine.content(m, id));
             put(LaneKind.SLOT.named(id.symbol(), id), ValueText.text(slot.state()), content);
         });
@@ -131,11 +137,13 @@ final class Cells {
 
     private void addSwapDevices(Machine m) {
         m.devices().forEach((id, device) -> {
+            // A machine's only swap device needs no number.
             String number = m.bounds().devices() == 1 ? "" : " " + id;
             put(LaneKind.DEVICE.named("swap device" + number), ValueText.text(device));
         });
     }
 
+    /** Adds each block of dynamic tag storage, and the tag storage that has leaked. */
     private void addTagStorage(Accounting accounting) {
         // The users of a block of tag storage are the pages whose tags it holds.
         accounting.storageUsers().forEach((block, users) -> {
@@ -149,6 +157,7 @@ final class Cells {
         if (vma == null) {
             return "no VMA";
         }
+        // Only a VMA of the shared file has an offset.
         String offsetText = vma.offset() == null ? "" : " of " + vma.offset();
         return "VMA " + ValueText.text(vma.prot()) + (vma.mte() ? " mte" : "") + (vma.locked() ? " locked" : "")
                 + offsetText;
@@ -187,6 +196,7 @@ final class Cells {
         return "no PTE";
     }
 
+    /** The permissions of the PTE that a migration entry has replaced. */
     private static String migrationAccessText(Pte.Migration migration) {
         if (migration.writable()) {
             return " rw";
@@ -198,6 +208,7 @@ final class Cells {
         if (pin == null) {
             return "not pinned";
         }
+        // A pin is no longer placed once its address has been unmapped or moved.
         return "pinned " + pin.page() + (pin.write() ? " rw" : " ro") + (pin.placed() ? "" : " elsewhere");
     }
 
@@ -205,7 +216,8 @@ final class Cells {
         if (m.free(pfn)) {
             return "free";
         }
-        return m.folios().has(pfn) ? "allocated" : "in folio " + m.head(pfn);
+        boolean isHeadPage = m.folios().has(pfn);
+        return isHeadPage ? "allocated" : "in folio " + m.head(pfn);
     }
 
     private static String lockText(FolioLock lock) {
@@ -226,8 +238,10 @@ final class Cells {
             return "no destination";
         }
         if (to.empty()) {
+            // The destination is allocated, but nothing was copied yet.
             return "to be copied to " + to.page();
         }
+        // After the copy, the destination replaces the source, which is then called moved.
         return (to.moved() ? "moved to " : "copied to ") + to.page();
     }
 
@@ -236,6 +250,7 @@ final class Cells {
         return isEmpty ? "holds nothing" : "holds data " + Integer.toHexString(saved.data()) + ", " + tagsText(saved);
     }
 
+    /** The tags of a page, with runs of equal tags abbreviated. */
     private static String tagsText(Page page) {
         return switch (page.tagState()) {
             case UNTAGGED -> "untagged";

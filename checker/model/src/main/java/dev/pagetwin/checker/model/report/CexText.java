@@ -20,17 +20,23 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Formats a counterexample for the terminal, in lines of at most {@value Wrap#WIDTH} characters. The output of
- * {@code show} has, in this order:
+ * Formats a counterexample (<em>cex</em> for short), which is a stored failing run, for the terminal, in lines of at
+ * most {@value Wrap#WIDTH} characters. The output of {@code show} has, in this order:
  *
  * <ol>
- *   <li>the {@link FailureSentence}, and the file's title and description;
+ *   <li>one sentence that says what has failed ({@link FailureSentence}), and the counterexample's title and
+ *       description;
  *   <li>the steps ({@link StepsText}), the properties that the last step breaks, and the fields that differ after that
  *       step;
  *   <li>the changes of each object, step by step ({@link Lanes});
  *   <li>why each broken hardware rule matters;
  *   <li>the design and the size of the machine.
  * </ol>
+ *
+ * <p>A <em>property</em> is an invariant of states, or a <em>hardware rule</em> about the PTE writes and TLB flushes of
+ * a step, which a <em>monitor</em> checks. A {@link Divergence} describes the failure, and a {@link RecordedRun} holds
+ * the states of a replay. {@code Wrap.words(prefix, text)} breaks a text into lines, and starts the first line with the
+ * prefix.
  *
  * <p>The HTML page of a counterexample reuses the pieces that are public here.
  */
@@ -53,7 +59,7 @@ public final class CexText {
     /** The whole of a counterexample: its description, the failure, the steps, the state changes and the machine. */
     public static List<String> lines(Counterexample cex, RecordedRun recording, Colours colours) {
         CexText text = new CexText(cex, colours);
-        Wrap.words("", FailureSentence.of(cex)).forEach(line -> text.lines.add(colours.bad(line)));
+        text.addInErrorColour(FailureSentence.of(cex));
         // An untitled file has a generated title and description, which only repeat its steps.
         if (!cex.isUntitled()) {
             text.addHeading(cex.title());
@@ -62,6 +68,7 @@ public final class CexText {
         text.lines.add("");
         text.addStepsAndFailure(recording);
         text.addReplayWarning(recording.divergence());
+        // why() is the root cause, if the counterexample's file gives one.
         if (!cex.why().isEmpty()) {
             text.lines.addAll(Wrap.words("why: ", cex.why()));
         }
@@ -99,9 +106,11 @@ public final class CexText {
         Map<String, String> sentences = sentences(cex);
         List<String> broken = divergence.broken();
         if (!broken.isEmpty()) {
-            String sentence = sentences.get(broken.get(0));
+            String firstBroken = broken.get(0);
+            // Only a built-in property has a sentence that states it.
+            String sentence = sentences.get(firstBroken);
             lines.addAll(wrapWithHangingIndent(
-                    step + " breaks " + broken.get(0) + (sentence == null ? "" : ": " + sentence)));
+                    step + " breaks " + firstBroken + (sentence == null ? "" : ": " + sentence)));
         }
         if (broken.size() > 1) {
             lines.addAll(
@@ -124,6 +133,7 @@ public final class CexText {
      * The differences that a report lists below the steps. A wrong result is left out, because the step's own line
      * shows it. An exception with a known source line is left out too, because the {@link FailureSentence} shows it. */
     public static List<Difference> differencesToList(Divergence divergence) {
+        // If the step has thrown, the exception is the first difference. CrashPlace gives its line, or null.
         boolean startsWithException = CrashPlace.text(divergence) != null;
         return divergence.differences().stream()
                 .skip(startsWithException ? 1 : 0)
@@ -131,7 +141,10 @@ public final class CexText {
                 .toList();
     }
 
-    /** Formats a difference as one line. Some entries only give context, and have no expected value. */
+    /**
+     * Formats a difference as one line: its path in the state, the implementation's value, and the specification's
+     * value. Some entries only give context, and have no value of the specification.
+     */
     private static String describe(Difference difference) {
         if (difference.isContext()) {
             return difference.path() + ": " + difference.impl();
@@ -146,7 +159,10 @@ public final class CexText {
         return wrapped;
     }
 
-    /** The test configuration as ordered fields. */
+    /**
+     * The names and values of the fields at the end of a report: the design (the implementation under test), the
+     * machine, what was compared, what is known about shorter runs, and how the failure was found.
+     */
     public static Map<String, String> about(Counterexample cex) {
         String bug = cex.bug();
         Map<String, String> fields = new LinkedHashMap<>();
@@ -165,10 +181,14 @@ public final class CexText {
         return fields;
     }
 
-    /** The fields of {@link #about} that describe the size and the profile. */
+    /**
+     * The fields of {@link #about} that describe the machine: its size, and its profile, which holds settings such as
+     * the kind of swap device.
+     */
     public static Map<String, String> aboutMachine(String preset, Bounds bounds) {
         Map<String, String> fields = new LinkedHashMap<>();
         String devices = bounds.devices() == 1 ? "" : " in " + bounds.devices() + " swap devices";
+        // cont() is the number of PTEs in a contpte block, and 0 without contpte.
         String contpte = bounds.cont() == 0 ? "" : ", contpte blocks of " + bounds.cont() + " PTEs";
         String sizes = String.join(
                 ", ",
@@ -184,6 +204,7 @@ public final class CexText {
     }
 
     private static String describeSharedFile(Bounds bounds) {
+        // offsets() is the length of the shmem file in pages, and 0 without shmem.
         return bounds.offsets() == 0 ? "" : ", a shared file of " + Phrases.count(bounds.offsets(), "page");
     }
 
@@ -231,15 +252,24 @@ public final class CexText {
      */
     private void addReplayWarning(@Nullable Divergence found) {
         Divergence divergence = cex.divergence();
-        if (found == null || found.step() != divergence.step() || found.failure() != divergence.failure()) {
-            String now = found == null ? "the implementation matches the specification" : "it " + found.summary();
-            Wrap.words("", "On replay, " + now + ".").forEach(line -> lines.add(colours.bad(line)));
+        if (found == null || !failsAlike(found, divergence)) {
+            String outcome = found == null ? "the implementation matches the specification" : "it " + found.summary();
+            addInErrorColour("On replay, " + outcome + ".");
         }
+    }
+
+    private void addInErrorColour(String text) {
+        Wrap.words("", text).forEach(line -> lines.add(colours.bad(line)));
     }
 
     private void addHeading(String text) {
         lines.add("");
         Wrap.words("", text).forEach(line -> lines.add(colours.strong(line)));
+    }
+
+    /** Whether two failures are at the same step, and of the same class. */
+    private static boolean failsAlike(Divergence replayed, Divergence recorded) {
+        return replayed.step() == recorded.step() && replayed.failure() == recorded.failure();
     }
 
     private void addField(String name, String value) {

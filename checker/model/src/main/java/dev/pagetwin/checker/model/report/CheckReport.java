@@ -87,7 +87,7 @@ public record CheckReport(
     /** A failure of the random tests: its preset, its shrunk counterexample, and the file that holds the latter. */
     public record Failure(String preset, String file, Counterexample counterexample) {}
 
-    /** The verdict, without regard to any baseline (the user's list of expected results). */
+    /** The verdict, without regard to any baseline (the user's list of known failures). */
     public Verdict verdict() {
         return ModelVerdicts.judge(overallEvidence()).verdict();
     }

@@ -3,10 +3,12 @@ package dev.pagetwin.checker.model.report;
 import dev.pagetwin.checker.model.code.DesignProbe;
 import dev.pagetwin.checker.model.code.FieldChange;
 import dev.pagetwin.checker.model.code.TracedCall;
+import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.StatePath;
 import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.MmuRule;
 import dev.pagetwin.spec.monitor.Monitor;
@@ -14,6 +16,7 @@ import dev.pagetwin.spec.monitor.Monitors;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -25,8 +28,9 @@ import java.util.regex.Pattern;
  *
  * <p>The lines are found in the calls that were recorded during the run. A <em>hook</em> is a method of the design that
  * the kernel calls. A <em>service</em> is a method of the kernel that a hook calls, for example to write a PTE or tags.
- * A call is {@code byUser()} if it is in the user's own code, and not in code that the design inherits. Four things are
- * looked for:
+ * For each call, {@code byUser()} says whether it is in the user's own code, and not in code that the design inherits.
+ * The <em>place</em> of a call is its file and line. The place of a {@link Difference} is instead a {@link StatePath}:
+ * the part of the state in which the design differs from the specification. Four things are looked for:
  *
  * <ol>
  *   <li>if a dirty bit is lost, the first write after the racing access of another CPU;
@@ -40,11 +44,14 @@ import java.util.regex.Pattern;
  */
 final class DesignEvidence {
     /**
-     * The names of the services that write tags. The next two sets name the services that write PTEs and page flags.
+     * The names of the services that write tags.
      */
     private static final Set<String> TAG_WRITES = Set.of("writeTags", "zeroTags", "copyTags");
 
+    /** The names of the services that write a PTE. */
     private static final Set<String> PTE_WRITES = Set.of("write", "exchange", "compareAndExchange");
+
+    /** The names of the services that write page flags. */
     private static final Set<String> FLAG_WRITES = Set.of("setTagged", "clearTagFlags", "takeBlock", "releaseBlock");
 
     /** The most field writes that are listed. The steps further down in the report list all writes. */
@@ -73,8 +80,8 @@ final class DesignEvidence {
         this.recording = recording;
         this.probe = probe;
         // Collect the calls in the order of their steps, and reverse the list at the end.
-        new TreeMap<>(recording.calls())
-                .forEach((step, calls) -> calls.hooks().forEach(call -> hooks.add(new HookCall(step, call))));
+        Map<Integer, TracedStep> callsByStep = new TreeMap<>(recording.calls());
+        callsByStep.forEach((step, calls) -> calls.hooks().forEach(call -> hooks.add(new HookCall(step, call))));
         int step = failure.step();
         for (RecordedRun.LaterStep later : recording.progressCheck()) {
             step++;
@@ -90,7 +97,7 @@ final class DesignEvidence {
         List<String> lines = new ArrayList<>();
         findWriteAfterRace().ifPresent(lines::add);
         findCallThatBreaksMonitor().ifPresent(lines::add);
-        findWriteToWrongObject().ifPresent(lines::add);
+        findWriteToDifferingPageOrPte().ifPresent(lines::add);
         findWriteOfLeakedField().ifPresentOrElse(lines::add, () -> lines.addAll(lastFieldWrites()));
         return lines;
     }
@@ -105,7 +112,7 @@ final class DesignEvidence {
                 .flatMap(hook -> hook.call.services().stream().dropWhile(service -> !service.isOfOtherCpu()))
                 .filter(service -> service.byUser() && isWrite(service))
                 .findFirst()
-                .map(write -> "first write after the racing access: " + placeAndName(write));
+                .map(write -> "first write after the racing access: " + sourceLineAndName(write));
     }
 
     /**
@@ -117,6 +124,7 @@ final class DesignEvidence {
                 .filter(candidate -> failure.broken().contains(candidate.name()))
                 .findFirst()
                 .orElse(null);
+        // A recording may cover only some steps. The monitor needs the state before the failing step and its events.
         boolean hasStatesAroundFailure =
                 recording.firstStep() < failure.step() && recording.lastStep() == failure.step();
         if (monitor == null || !hasStatesAroundFailure) {
@@ -128,13 +136,8 @@ final class DesignEvidence {
             // Go through the calls from the last to the first, and give up after MAX_CALLS_JUDGED of them.
             for (int i = services.size() - 1; i >= 0 && judged++ < MAX_CALLS_JUDGED; i--) {
                 TracedCall service = services.get(i);
-                // events() is a running total, so a call has logged an event if the total has grown. The first call of
-                // a hook has no earlier total to compare with, and is taken to have logged one if it is a write.
-                boolean loggedAnEvent = i == 0
-                        ? isWrite(service)
-                        : service.events() > services.get(i - 1).events();
-                if (loggedAnEvent && service.byUser() && startsToBreak(monitor, service.events())) {
-                    return Optional.of("the call that breaks " + monitor.name() + ": " + placeAndName(service));
+                if (hasCausedEvent(services, i) && service.byUser() && startsToBreak(monitor, service.events())) {
+                    return Optional.of("the call that breaks " + monitor.name() + ": " + sourceLineAndName(service));
                 }
             }
         }
@@ -149,7 +152,21 @@ final class DesignEvidence {
         return events > 0 && isBroken(monitor, events) && !isBroken(monitor, events - 1);
     }
 
-    /** Runs the monitor on the failing step as if the step had ended after {@code ownEvents} of its own events. */
+    /**
+     * Whether the service call with this index has caused a hardware event, such as a PTE write or a TLB flush. A
+     * call's {@code events()} is the number of events so far, so the call has caused an event if that number has grown.
+     * The first call of a hook has no earlier number to compare with. It is assumed to have caused an event if it is a
+     * write.
+     */
+    private static boolean hasCausedEvent(List<TracedCall> services, int index) {
+        TracedCall service = services.get(index);
+        return index == 0 ? isWrite(service) : service.events() > services.get(index - 1).events();
+    }
+
+    /**
+     * Runs the monitor on the failing step as if the step had ended after {@code ownEvents} of its own events. All
+     * other events are kept. Returns whether the monitor is then broken.
+     */
     private boolean isBroken(Monitor monitor, int ownEvents) {
         List<HardwareEvent> events = new ArrayList<>();
         int own = 0;
@@ -162,13 +179,15 @@ final class DesignEvidence {
             }
         }
         Checks checks = new Checks();
-        monitor.judge(recording.after(failure.step() - 1).spec().machine(), events, checks);
+        Machine beforeStep = recording.after(failure.step() - 1).spec().machine();
+        monitor.judge(beforeStep, events, checks);
         return !checks.broken().isEmpty();
     }
 
     /**
-     * Whether the step's own code has caused the event. All other events come from another CPU, or describe the final
-     * state.
+     * Whether the step's own code has caused the event. The other events are a PTE update by the hardware
+     * ({@code Marked}), what a lockless reader on another CPU saw ({@code Held} and {@code ReadLockless}), and
+     * descriptions of the final state ({@code EndedClean} and {@code BlockAfterStep}).
      */
     private static boolean isOwnEvent(HardwareEvent event) {
         return !(event instanceof HardwareEvent.Marked
@@ -183,11 +202,13 @@ final class DesignEvidence {
         for (HookCall hook : hooks) {
             for (FieldChange change : hook.call.changes()) {
                 String field = change.field();
+                // For a leak, impl() is the design's own description of what it has not freed.
                 boolean hasLeaked = failure.differences().stream()
-                        .anyMatch(leak -> leak.place().isLeak() && mentions(leak.impl(), field));
+                        .filter(difference -> difference.place().isLeak())
+                        .anyMatch(leak -> mentions(leak.impl(), field));
                 if (hasLeaked) {
                     return Optional.of(
-                            "last write of the leaked " + field + ": " + placeOf(hook, change) + ", " + when(hook));
+                            "last write of the leaked " + field + ": " + sourceLineOf(hook, change) + ", " + describeStepOf(hook));
                 }
             }
         }
@@ -206,17 +227,17 @@ final class DesignEvidence {
                 .find();
     }
 
-    /** Whether something is never freed. */
+    /** Whether the failure is a leak: something is never freed. */
     static boolean isLeak(Divergence failure) {
         return failure.differences().stream()
                 .anyMatch(difference -> difference.place().isLeak());
     }
 
     /**
-     * Goes through the pages and PTEs that differ from the specification. For the first that the design has written in
-     * the failing step, returns the last write.
+     * Goes through the pages and PTEs that differ from the specification. Finds the first of them that the design has
+     * written in the failing step, and describes the last write to it.
      */
-    private Optional<String> findWriteToWrongObject() {
+    private Optional<String> findWriteToDifferingPageOrPte() {
         List<HookCall> failing = hooksOfFailingStep();
         for (Difference difference : failure.differences()) {
             for (HookCall hook : failing) {
@@ -225,7 +246,7 @@ final class DesignEvidence {
                     TracedCall service = services.get(i);
                     if (service.byUser() && writesTo(service, difference.place())) {
                         return Optional.of("last write to " + objectAt(difference.place()) + ": "
-                                + placeAndName(service) + ", " + when(hook));
+                                + sourceLineAndName(service) + ", " + describeStepOf(hook));
                     }
                 }
             }
@@ -233,7 +254,7 @@ final class DesignEvidence {
         return Optional.empty();
     }
 
-    /** Names the page or PTE at a place, such as {@code p0} or {@code v0 of A}. */
+    /** Names the page or PTE at a place, such as {@code p0} (frame 0) or {@code v0 of A} (address 0 of process A). */
     private static String objectAt(StatePath place) {
         String object = String.join(" ", place.symbols());
         return place.process() == null ? object : object + " of " + place.process();
@@ -254,7 +275,8 @@ final class DesignEvidence {
         } else if (place.endsAt("tags")) {
             writers = TAG_WRITES;
         }
-        // Objects are compared by their names, such as p0 or v1. copyTags writes only to its first argument.
+        // A symbol is the name of a frame, an address or a slot, such as p0 or v1. The call must have written every
+        // symbol of the place. copyTags writes only to its first argument, and reads the other.
         Set<String> written = service.name().equals("copyTags") ? operands.firstArgument() : operands.symbols();
         Set<String> wrong = place.symbols();
         return writers.contains(service.name()) && isWrite(service) && !wrong.isEmpty() && written.containsAll(wrong);
@@ -276,10 +298,10 @@ final class DesignEvidence {
             if (hook.call.changes().isEmpty()) {
                 continue;
             }
-            if (hook.step >= failure.step() || isGivenWrongSlot(hook)) {
+            if (hook.step >= failure.step() || wasCalledForDifferingSlot(hook)) {
                 return hook.call.changes().stream()
                         .limit(FIELD_WRITES_SHOWN)
-                        .map(change -> "write of " + change.field() + ": " + placeOf(hook, change) + ", " + when(hook))
+                        .map(change -> "write of " + change.field() + ": " + sourceLineOf(hook, change) + ", " + describeStepOf(hook))
                         .toList();
             }
         }
@@ -287,7 +309,7 @@ final class DesignEvidence {
     }
 
     /** Whether the hook was called for a swap slot that differs from the specification's. */
-    private boolean isGivenWrongSlot(HookCall hook) {
+    private boolean wasCalledForDifferingSlot(HookCall hook) {
         Set<String> arguments = hook.call.operands().symbols();
         return failure.differences().stream()
                 .map(Difference::place)
@@ -295,7 +317,7 @@ final class DesignEvidence {
     }
 
     /** The source line that has made a change. If that line cannot be determined, names the hook instead. */
-    private String placeOf(HookCall hook, FieldChange change) {
+    private String sourceLineOf(HookCall hook, FieldChange change) {
         String line = probe.findLineOfChange(hook.call.name(), change);
         if (line != null) {
             return line;
@@ -304,11 +326,12 @@ final class DesignEvidence {
         return hook.call.byUser() ? "within " + name + " at " + hook.call.place() : "within the inherited " + name;
     }
 
-    private static String placeAndName(TracedCall service) {
+    private static String sourceLineAndName(TracedCall service) {
         return service.place() + ", " + service.name() + "()";
     }
 
-    private String when(HookCall hook) {
+    private String describeStepOf(HookCall hook) {
+        // A step after the failing step belongs to the progress check, which tears everything down.
         return hook.step > failure.step() ? "at teardown" : "in step " + hook.step;
     }
 

@@ -64,7 +64,7 @@ public record ExploreReport(
 
     // ---- the verdict
 
-    /** The verdict, without regard to any baseline (the user's list of expected results). */
+    /** The verdict, without regard to any baseline (the user's list of known failures). */
     public Verdict verdict() {
         return RunResult.verdictOf(tests(rows));
     }

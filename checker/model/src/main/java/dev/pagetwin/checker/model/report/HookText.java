@@ -29,7 +29,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   saved[0]: bytes 07 -&gt; none
  * </pre>
  *
- * <p>A step can make thousands of calls, so routine calls, repeated reads and most rounds of a loop are left out.
+ * <p>A step can make thousands of calls, so many are left out: repeated reads, most rounds of a loop, and
+ * <em>routine</em> hooks, which do not involve the user's own code or fields.
+ *
+ * <p>A design extends a class of the checker, and <em>inherits</em> the hooks that it does not override. For each call,
+ * {@code byUser()} says whether the call is in the user's own code, and its <em>place</em> is its file and line.
  */
 public final class HookText {
     /** The most rounds of one loop that are shown; see {@link #roundsToShow}. */
@@ -61,7 +65,7 @@ public final class HookText {
      */
     public record Row(boolean nested, String text, String place, boolean byUser, boolean isGap) {
         private Row(boolean nested, String text) {
-            this(nested, text, "", /* byUser= */ false, /* isGap= */ false);
+            this(nested, text, /* place= */ "", /* byUser= */ false, /* isGap= */ false);
         }
     }
 
@@ -94,21 +98,23 @@ public final class HookText {
      */
     public static List<Row> rows(TracedStep step, Focus focus, @Nullable Divergence failure, boolean failing) {
         HookText text = new HookText(focus, failing);
-        // The checker reads every PTE after each step, so only the failing step can have read a wrong one.
+        // Hooks that only read PTEs are shown only in a failing step that has left a wrong state. An earlier step
+        // cannot have read a wrong PTE, because the checker compares every PTE after each step.
         boolean showsReads =
                 failing && failure != null && !failure.differences().isEmpty();
-        // Calls of optional hooks that the design does not implement are mostly noise. For a leak they are shown in
-        // every step, because the missing hook that should have freed the memory may be called long before the failure.
+        // A hook is missing if it is optional and the design does not implement it. Calls of missing hooks are hidden
+        // in the steps before a failure, unless the failure is a leak. The hook that should have freed the memory may
+        // be called long before the leak is found.
         boolean showsMissing = failing || failure == null || DesignEvidence.isLeak(failure);
-        // Leave out repeated reads. The filters then drop PTE reads, missing hooks and routine hooks, where these add
-        // nothing.
         List<TracedCall> hooks = withoutRereads(step.hooks(), HookText::onlyReadsPtes).stream()
                 .filter(hook -> showsReads || !onlyReadsPtes(hook))
+                // Of the missing hooks, show only the notifications, which return no value.
                 .filter(hook -> !hook.isMissing() || (showsMissing && hook.returnsNothing()))
                 .filter(hook -> failing || !isRoutine(hook))
                 .toList();
-        text.addAbridged(
-                /* nested= */ false, hooks, hook -> text.addHook(hook, /* withServices= */ !onlyReadsPtes(hook)));
+        // If a hook only reads PTEs, its own row says enough, so its service calls are left out.
+        Consumer<TracedCall> addHook = hook -> text.addHook(hook, /* withServices= */ !onlyReadsPtes(hook));
+        text.addAbridged(/* nested= */ false, hooks, addHook);
         text.addQueries(step.queries());
         return text.rows;
     }
@@ -146,10 +152,9 @@ public final class HookText {
      * only if it has thrown, or if it concerns the failure.
      */
     private void addQueries(List<TracedCall> queries) {
-        List<TracedCall> shown = Stream.concat(
-                        queries.stream().filter(TracedCall::threw),
-                        queries.stream()
-                                .filter(query -> focus.isAbout(query.operands().symbols())))
+        Stream<TracedCall> throwing = queries.stream().filter(TracedCall::threw);
+        Stream<TracedCall> relevant = queries.stream().filter(this::concernsFailure);
+        List<TracedCall> shown = Stream.concat(throwing, relevant)
                 .distinct()
                 .limit(QUERIES_SHOWN)
                 .toList();
@@ -159,14 +164,21 @@ public final class HookText {
         }
     }
 
+    /** Whether the call's operands name a page, a slot or another object that the failure is about. */
+    private boolean concernsFailure(TracedCall call) {
+        return focus.isAbout(call.operands().symbols());
+    }
+
+    /** Adds the row of a hook, and below it the rows of its service calls and its changed fields. */
     private void addHook(TracedCall hook, boolean withServices) {
         rows.add(new Row(/* nested= */ false, hook.text(), hook.place(), hook.byUser(), /* isGap= */ false));
         boolean runsUsersCode = hook.byUser() || hook.services().stream().anyMatch(TracedCall::byUser);
         if (withServices && (failing || runsUsersCode)) {
             addAbridged(/* nested= */ true, withoutRereads(hook.services(), HookText::readsPte), this::addService);
         }
+        // The recording keeps only a limited number of service calls, and counts the rest.
         addCountOfOmitted(/* nested= */ true, hook.unrecorded(), "more service call");
-        // The changes that concern the failure come first.
+        // The changes that concern the failure come first, because false sorts before true.
         hook.changes().stream()
                 .sorted(Comparator.comparing(change -> !focus.isAboutField(change)))
                 .limit(CHANGES_SHOWN)
@@ -174,6 +186,10 @@ public final class HookText {
         addCountOfOmitted(/* nested= */ true, hook.changes().size() - CHANGES_SHOWN, "more changed value");
     }
 
+    /**
+     * Adds a service call as the design writes it, {@code env.name(...)}. The list of services also holds the racing
+     * accesses of another CPU, and these get no prefix.
+     */
     private void addService(TracedCall service) {
         rows.add(new Row(
                 /* nested= */ true,
@@ -184,8 +200,9 @@ public final class HookText {
     }
 
     /**
-     * Adds the calls in their order, but not every round of a loop. Calls with the same {@link #callSites} count as
-     * rounds of one loop.
+     * Adds the calls in their order, but not every round of a loop. Calls count as rounds of one loop if they have the
+     * same name and source line, and so do their service calls. A row such as "... 3 similar calls" stands for the
+     * rounds that are left out.
      */
     private void addAbridged(boolean nested, List<TracedCall> calls, Consumer<TracedCall> addCall) {
         Map<List<String>, List<Integer>> roundsByLoop = new HashMap<>();
@@ -208,7 +225,8 @@ public final class HookText {
 
     /**
      * Picks the first and the last round of a loop, and a few in between. In a long loop, a round in between is picked
-     * only if it is about the failure. A round is given by its index in {@code calls}.
+     * only if it is about the failure. A round is given by its index in {@code calls}, and the result may name a round
+     * twice.
      */
     private List<Integer> roundsToShow(List<Integer> rounds, List<TracedCall> calls) {
         List<Integer> shown = new ArrayList<>(List.of(rounds.get(0), rounds.get(rounds.size() - 1)));
@@ -216,8 +234,7 @@ public final class HookText {
         int roomBetween = MAX_ROUNDS_SHOWN - shown.size();
         rounds.stream()
                 .skip(1)
-                .filter(i ->
-                        isShortLoop || focus.isAbout(calls.get(i).operands().symbols()))
+                .filter(i -> isShortLoop || concernsFailure(calls.get(i)))
                 .limit(roomBetween)
                 .forEach(shown::add);
         return shown;
@@ -233,17 +250,19 @@ public final class HookText {
 
     /** Appends a source location at the right margin of the last line, or of a new line if there is no room. */
     private static void addPlace(List<String> lines, String place) {
-        if (lines.get(lines.size() - 1).length() + INDENT.length() + place.length() > Wrap.WIDTH) {
+        int widthNeeded = lines.get(lines.size() - 1).length() + INDENT.length() + place.length();
+        if (widthNeeded > Wrap.WIDTH) {
             lines.add("");
         }
         String last = lines.remove(lines.size() - 1);
-        lines.add(last + " ".repeat(Math.max(0, Wrap.WIDTH - last.length() - place.length())) + place);
+        int padding = Math.max(0, Wrap.WIDTH - last.length() - place.length());
+        lines.add(last + " ".repeat(padding) + place);
     }
 
     /** Adds a row such as "... 3 similar calls", unless the count is 0 or less. */
     private void addCountOfOmitted(boolean nested, int count, String noun) {
         if (count > 0) {
-            rows.add(new Row(nested, "... " + Phrases.count(count, noun), "", /* byUser= */ false, /* isGap= */ true));
+            rows.add(new Row(nested, "... " + Phrases.count(count, noun), /* place= */ "", /* byUser= */ false, /* isGap= */ true));
         }
     }
 }

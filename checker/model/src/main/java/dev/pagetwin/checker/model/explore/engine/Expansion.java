@@ -3,12 +3,13 @@ package dev.pagetwin.checker.model.explore.engine;
 import java.util.Arrays;
 
 /**
- * Expands one chunk of the frontier at a time, for one thread. A chunk is an array of consecutive encoded states.
+ * Computes successors for one thread of a breadth-first search. The <em>frontier</em> holds the states that are still
+ * to be expanded. It comes in <em>chunks</em>, which are arrays of consecutive encoded states.
  *
  * <p>For each state, this class calls the model's {@link Expander}, and is itself the {@link Sink} that receives the
  * successors. It counts the transitions, records violations, drops most duplicates, and collects the remaining
- * successors. At the end of the chunk it sorts them by hash partition into a {@link Successors} batch, which
- * {@link SliceWork} sends to the slices that own them.
+ * successors. At the end of the chunk it sorts them into a {@link Successors} batch by their <em>partition</em>, which
+ * a few bits of their hash decide. {@link SliceWork} then sends each successor to the worker that owns its partition.
  *
  * <p>A state's <em>key</em> identifies it, and its <em>payload</em> is its full encoding. A successor's <em>origin</em>
  * says how it was reached: from which state of the chunk, by which action (the number of an operation), and with which
@@ -22,13 +23,20 @@ final class Expansion implements Sink {
     private static final int INITIAL_CAPACITY = 1 << 10;
 
     private final Expander expander;
+
+    /** Records the states and transitions that break a property. */
     private final Violations violations;
+
+    /** The statistics: counts of transitions and actions, and the model's own counters. */
     private final Tally tally;
 
     /** The length of a key in longs: 1 or 2. */
     private final int keyWords;
 
-    /** The model's {@link Model#payloadWords}: 0 if a state is its own key, else a length or {@code VARIABLE}. */
+    /**
+     * The length of a payload in longs. It is 0 if a key is the whole state, and the negative value
+     * {@link Model#VARIABLE} if states differ in length.
+     */
     private final int payloadWords;
 
     /** Log2 of the number of partitions. */
@@ -43,7 +51,8 @@ final class Expansion implements Sink {
     /** For each action, the {@link #stateSerial} of the last state in which it was taken. */
     private final long[] lastCountedState;
 
-    // The successors collected so far, in parallel arrays. An origin is packed by Successors.origin.
+    // The successors collected so far, in parallel arrays: the key of each, its origin packed into one long, and where
+    // its payload starts in the batch.
     private long[] keys;
     private long[] origins;
     private int[] payloadOffsets;
@@ -52,16 +61,16 @@ final class Expansion implements Sink {
     /** The batch for this chunk. Payloads go into it at once, and keys and origins at the chunk's end. */
     private Successors batchInProgress;
 
-    /** The position of the chunk's first state in its level. */
+    /** The number that identifies the chunk's first state in the frontier. The next states have the next numbers. */
     private long firstPosition;
 
     /** The index in the chunk of the state that is being expanded. */
-    private int parent;
+    private int parentIndex;
 
-    /** The number of transitions that this state has emitted so far. */
+    /** The number of transitions that the state being expanded has emitted so far. */
     private int nextOrdinal;
 
-    /** Grows by one with each expanded state, so that an action counts as enabled once per state. */
+    /** A serial number of the state being expanded, by which {@link #countTransition} tells states apart. */
     private long stateSerial;
 
     Expansion(Model model, int partitionBits, Violations violations) {
@@ -77,14 +86,14 @@ final class Expansion implements Sink {
         this.keys = new long[keyWords * INITIAL_CAPACITY];
         this.origins = new long[INITIAL_CAPACITY];
         this.payloadOffsets = new int[payloadWords == 0 ? 0 : INITIAL_CAPACITY];
-        this.batchInProgress = new Successors(keyWords, payloadWords != 0);
+        this.batchInProgress = new Successors(keyWords, /* carriesPayload= */ payloadWords != 0);
     }
 
     Tally tally() {
         return tally;
     }
 
-    /** Puts the initial states into the batch, and counts nothing. */
+    /** Puts the initial states into the batch. They arrive like successors, so the counts are cleared afterwards. */
     void initial(Successors batch) {
         begin(batch, /* firstParent= */ 0);
         expander.initial(this);
@@ -92,33 +101,38 @@ final class Expansion implements Sink {
         tally.clear();
     }
 
-    /** Puts the successors of {@code states} states, starting at {@code position}, into the batch. */
-    void expand(Successors batch, long position, int states, long[] words) {
+    /** Expands a chunk, and puts the successors into the batch. Stops early at a state that violates a property.
+    *
+    * @param position the position of the chunk's first state
+    * @param stateCount the number of states in the chunk
+    * @param words the encoded states */
+    void expand(Successors batch, long position, int stateCount, long[] words) {
         begin(batch, position);
-        int at = 0;
-        for (int i = 0; i < states; i++) {
+        int offset = 0;
+        for (int i = 0; i < stateCount; i++) {
             // A state without a payload is its one-word key.
             int length = payloadWords > 0 ? payloadWords : 1;
             if (payloadWords == Model.VARIABLE) {
                 // A state of variable length is preceded by its length.
-                length = (int) words[at++];
+                length = (int) words[offset++];
             }
-            if (!expandState(i, words, at, length)) {
+            boolean isValidState = expandState(i, words, offset, length);
+            if (!isValidState) {
                 break;
             }
-            at += length;
+            offset += length;
         }
         finish();
     }
 
     /** Expands the state with this index in the chunk. Returns false if the state itself violates a property. */
-    private boolean expandState(int state, long[] words, int at, int length) {
-        expander.load(words, at, length);
+    private boolean expandState(int state, long[] words, int offset, int length) {
+        expander.load(words, offset, length);
         if (expander.violation() != null) {
             violations.badState(firstPosition + state);
             return false;
         }
-        parent = state;
+        parentIndex = state;
         nextOrdinal = 0;
         stateSerial++;
         expander.expand(this);
@@ -133,7 +147,7 @@ final class Expansion implements Sink {
         batchInProgress = batch;
         batchInProgress.begin(firstParent);
         firstPosition = firstParent;
-        parent = 0;
+        parentIndex = 0;
         nextOrdinal = 0;
         successorCount = 0;
         Arrays.fill(countByPartition, 0);
@@ -144,15 +158,20 @@ final class Expansion implements Sink {
         batchInProgress.fill(keys, origins, payloadOffsets, successorCount, countByPartition, partitionBits);
     }
 
-    /** Collects a successor that is its own key. */
+    /** The slot of {@link #recentKeys} for a hash: the lowest bits of the hash. */
+    private static int recentSlotOf(long hash) {
+        return (int) hash & (RECENT_SLOTS - 1);
+    }
+
+    /** Collects a successor whose one-word key is the whole state. */
     @Override
     public void next(int action, long key) {
         int successorOrdinal = nextOrdinal++;
         countTransition(action);
         long hash = Hash.of(key);
-        // A duplicate within a chunk is safe to drop: the earlier copy arrives first. Zero marks an empty slot, so a
-        // zero key is never dropped.
-        int slot = (int) hash & (RECENT_SLOTS - 1);
+        // Drop a key that this chunk has just produced. The search would keep only its first copy anyway. Zero marks an
+        // empty slot of the cache, so a zero key is never dropped.
+        int slot = recentSlotOf(hash);
         if (recentKeys[slot] == key && key != 0) {
             return;
         }
@@ -162,26 +181,29 @@ final class Expansion implements Sink {
             grow();
         }
         keys[index] = key;
-        origins[index] = Successors.origin(parent, successorOrdinal, action);
+        origins[index] = Successors.origin(parentIndex, successorOrdinal, action);
         countByPartition[Hash.partition(hash, partitionBits)]++;
         successorCount = index + 1;
     }
 
     /**
-     * Collects a successor with the key {@code hi}, {@code lo}, and with its payload in {@code words}.
+     * Collects a successor whose payload is in {@code words}. The two words of its key are {@code hi} and {@code lo}.
+     * If keys have only one word, {@code hi} is ignored.
      *
      * @throws IllegalArgumentException if the model's states have a fixed length, and {@code length} differs
      */
     @Override
     public void next(int action, long hi, long lo, long[] words, int from, int length) {
-        if (payloadWords >= 0 && length != payloadWords) {
+        boolean hasFixedLength = payloadWords >= 0;
+        if (hasFixedLength && length != payloadWords) {
             throw new IllegalArgumentException("a state of " + length + " words instead of " + payloadWords);
         }
         int successorOrdinal = nextOrdinal++;
         countTransition(action);
         long hash = keyWords == 1 ? Hash.of(lo) : Hash.of(hi, lo);
-        int slot = (int) hash & (RECENT_SLOTS - 1);
-        if (checkAndStoreRecent(slot, hi, lo)) {
+        int slot = recentSlotOf(hash);
+        boolean isDuplicate = checkAndStoreRecent(slot, hi, lo);
+        if (isDuplicate) {
             return;
         }
         int index = successorCount;
@@ -194,10 +216,11 @@ final class Expansion implements Sink {
         } else {
             keys[index] = lo;
         }
-        origins[index] = Successors.origin(parent, successorOrdinal, action);
+        origins[index] = Successors.origin(parentIndex, successorOrdinal, action);
         if (payloadWords != 0) {
+            boolean hasVariableLength = payloadWords == Model.VARIABLE;
             // carry() copies the payload into the batch, and returns its offset there.
-            payloadOffsets[index] = batchInProgress.carry(words, from, length, payloadWords == Model.VARIABLE);
+            payloadOffsets[index] = batchInProgress.carry(words, from, length, hasVariableLength);
         }
         countByPartition[Hash.partition(hash, partitionBits)]++;
         successorCount = index + 1;
@@ -213,13 +236,17 @@ final class Expansion implements Sink {
             recentKeys[slot] = lo;
             return same;
         }
-        boolean same = recentKeys[2 * slot] == hi && recentKeys[2 * slot + 1] == lo && (hi | lo) != 0;
+        boolean isZeroKey = (hi | lo) == 0;
+        boolean same = recentKeys[2 * slot] == hi && recentKeys[2 * slot + 1] == lo && !isZeroKey;
         recentKeys[2 * slot] = hi;
         recentKeys[2 * slot + 1] = lo;
         return same;
     }
 
-    /** Counts the action as taken. Also counts it as enabled, but only once per state. */
+    /**
+     * Counts a transition. One action may have several transitions from a state. {@code taken} counts them all, and
+     * {@code enabled} counts the states in which the action has any.
+     */
     private void countTransition(int action) {
         tally.taken[action]++;
         if (lastCountedState[action] != stateSerial) {
@@ -233,26 +260,30 @@ final class Expansion implements Sink {
         int size = origins.length + origins.length / 2;
         keys = Arrays.copyOf(keys, size * keyWords);
         origins = Arrays.copyOf(origins, size);
+        // This array stays empty if states have no payload.
         if (payloadOffsets.length > 0) {
             payloadOffsets = Arrays.copyOf(payloadOffsets, size);
         }
     }
 
+    /** Counts a transition that leads back to the state being expanded, and so has no new successor. */
     @Override
     public void stays(int action) {
         nextOrdinal++;
         countTransition(action);
     }
 
+    /** Records a transition that violates a property. */
     @Override
     public void broken(int action, String property) {
-        violations.badStep(firstPosition + parent, nextOrdinal++);
+        violations.badStep(firstPosition + parentIndex, nextOrdinal++);
         countTransition(action);
     }
 
+    /** Records that the state being expanded cannot make progress, as in a deadlock. */
     @Override
     public void stalls(String reason) {
-        violations.stalledState(firstPosition + parent);
+        violations.stalledState(firstPosition + parentIndex);
     }
 
     @Override

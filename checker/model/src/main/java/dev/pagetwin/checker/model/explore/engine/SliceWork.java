@@ -8,19 +8,20 @@ import java.util.List;
 import java.util.NoSuchElementException;
 
 /**
- * Does the work of one search level for a {@link Slice}, the share of the state space that one thread or Spark task
- * owns. A level has two phases:
+ * Does one level of a distributed breadth-first search. The states are divided by their hash into <em>partitions</em>.
+ * A {@link Slice} is a range of consecutive partitions, which one thread or Spark task owns. A level has two phases:
  *
  * <ol>
  *   <li>{@link #expand} computes the successors of the slice's frontier. It packs them into messages for the slices
- *       that own them; the hash of a state's key decides its partition, and so its slice.
+ *       that own them.
  *   <li>{@link #accept} reads the messages that a slice has received, drops the states that were visited before, and
  *       builds the next slice. Its frontier consists of the remaining states.
  * </ol>
  *
  * <p>A state's <em>key</em> identifies it, and its <em>payload</em> is its full encoding. The <em>frontier</em> holds
- * the states first reached at the previous level, in <em>chunks</em> of consecutive states. A message's
- * <em>address</em> is its destination slice and a sequence number.
+ * the states first reached at the previous level, in <em>chunks</em> of consecutive states. A state's <em>position</em>
+ * packs its partition and its index within that partition into one number. A message's <em>address</em> is its
+ * destination slice and a sequence number.
  *
  * <p>{@link SuccessorMessage} defines the format of the messages, and {@link PartitionInbox} finds the new states.
  *
@@ -41,10 +42,13 @@ public final class SliceWork {
     /** The length of a key in longs: 1 or 2. */
     private final int keyWords;
 
-    /** The model's {@link Model#payloadWords}: 0 if a state is its own key, else a length or {@code VARIABLE}. */
+    /** The length of a payload in longs, or {@link Model#VARIABLE}. The length is 0 if a key is the whole state. */
     private final int payloadWords;
 
+    /** The broken properties that the running expansion has found. */
     private final Violations violations = new Violations();
+
+    /** Computes the successors of a chunk, and keeps the statistics, which it calls its tally. */
     private final Expansion expansion;
 
     /** The successors of the chunk that was expanded last. */
@@ -66,14 +70,18 @@ public final class SliceWork {
         this.keyWords = model.keys().words();
         this.payloadWords = model.payloadWords();
         this.expansion = new Expansion(model, partitionBits, violations);
-        this.successors = new Successors(keyWords, payloadWords != 0);
+        this.successors = new Successors(keyWords, /* carriesPayload= */ payloadWords != 0);
     }
 
     /** The slice before the first level. */
     public Slice empty(int slice) {
-        int from = Slice.first(slice, slices, partitions);
-        int end = Slice.first(slice + 1, slices, partitions);
-        return new Slice(slice, from, end - from, model.actions().size());
+        int firstPartition = firstPartitionOf(slice);
+        int partitionCount = firstPartitionOf(slice + 1) - firstPartition;
+        return new Slice(slice, firstPartition, partitionCount, model.actions().size());
+    }
+
+    private int firstPartitionOf(int slice) {
+        return Slice.first(slice, slices, partitions);
     }
 
     /** The messages that carry the model's initial states to their slices. */
@@ -84,15 +92,17 @@ public final class SliceWork {
         return new ArrayList<>(messages);
     }
 
-    /** An empty cache of sent keys for the slice. */
+    /** Creates an empty cache of the keys that a slice has sent. It saves sending a state again at a later level. */
     public SentKeys sent(int slice) {
-        return new SentKeys(slice, keyWords, partitions, SentKeys.mostBits(slices, keyWords, partitions));
+        int log2OfSizeLimit = SentKeys.mostBits(slices, keyWords, partitions);
+        return new SentKeys(slice, keyWords, partitions, log2OfSizeLimit);
     }
 
     /**
      * Expands the frontier of a slice. The last message is addressed to the slice itself and carries its statistics.
      *
-     * @param sent the keys that the slice sent at lower levels; must not be shared until the iterator is exhausted
+     * @param sent the keys that the slice has sent at earlier levels. Nothing else may use this cache until the
+     *     returned iterator is exhausted
      */
     public Iterator<ShuffleMessage> expand(Slice slice, int level, SentKeys sent) {
         violations.clear();
@@ -103,8 +113,9 @@ public final class SliceWork {
 
     /** Whether the running expansion has met a violation. */
     boolean foundViolation() {
-        // A violating state stops the expansion. A violating transition does not, so it is tested separately.
-        return violations.isStopped() || Violations.isSome(violations.step());
+        // A state that breaks a property stops the expansion. A transition that breaks a property is only recorded.
+        boolean hasViolatingState = violations.isStopped();
+        return hasViolatingState || Violations.isSome(violations.step());
     }
 
     /** The messages of one expansion. They are computed on demand, one frontier chunk at a time, to save memory. */
@@ -131,9 +142,11 @@ public final class SliceWork {
                     expansion.expand(
                             successors, slice.chunkPositions[chunk], slice.chunkSizes[chunk], slice.chunks[chunk]);
                     chunk++;
+                    // Remove the successors that this slice has sent before.
                     sent.dropFrom(successors);
                     packMessages(ready);
                 } else {
+                    // The expansion has ended. Send the statistics to this slice itself, as its last message.
                     long ownAddress = ShuffleMessage.address(slice.number, ShuffleMessage.LAST);
                     ready.add(new ShuffleMessage(ownAddress, encodeReport()));
                     reportQueued = true;
@@ -152,6 +165,7 @@ public final class SliceWork {
         }
     }
 
+    /** Encodes the statistics and the violations of the expansion. */
     private long[] encodeReport() {
         return SliceReport.of(expansion.tally(), violations);
     }
@@ -160,12 +174,14 @@ public final class SliceWork {
     private void packMessages(Deque<ShuffleMessage> ready) {
         for (int slice = 0; slice < slices; slice++) {
             // The successors are sorted by partition, so all successors for one slice are adjacent.
-            int from = successors.start(Slice.first(slice, slices, partitions));
-            int end = successors.start(Slice.first(slice + 1, slices, partitions));
+            // start() gives the index of a partition's first successor.
+            int from = successors.start(firstPartitionOf(slice));
+            int end = successors.start(firstPartitionOf(slice + 1));
             if (from < end) {
                 long[] words = SuccessorMessage.encode(successors, from, end, keyWords, payloadWords);
-                // The position of the chunk's first state serves as the sequence number.
-                long address = ShuffleMessage.address(slice, successors.first());
+                // The sequence number is the position of the first state of the expanded chunk.
+                long sequenceNumber = successors.first();
+                long address = ShuffleMessage.address(slice, sequenceNumber);
                 ready.add(new ShuffleMessage(address, words));
             }
         }
@@ -173,6 +189,7 @@ public final class SliceWork {
 
     /** Builds the next slice from the previous one and its messages, which must be in address order. */
     public Slice accept(Slice before, Iterator<ShuffleMessage> messages) {
+        // A slice has one entry of links for each of its partitions.
         int partitionCount = before.links.length;
         Slice next = new Slice(
                 before.number,
@@ -211,24 +228,28 @@ public final class SliceWork {
     private void buildFrontier(PartitionInbox[] inboxes, Slice before, Slice next) {
         Frontier frontier = new Frontier();
         for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
+            // A Spool is a list of states, stored in segments. Each segment becomes one chunk.
             Spool unvisited = inboxes[partitionIndex].takeUnvisited(before, next, partitionIndex);
             frontier.add(before.firstPartition + partitionIndex, unvisited);
-            // Free the inbox early: it may be large.
+            // The inbox may be large. Replace it by an empty inbox, so that it can be garbage collected now.
             inboxes[partitionIndex] = new PartitionInbox(keyWords, payloadWords, /* expectedStates= */ 0);
         }
         frontier.storeIn(next);
     }
 
-    /** An empty inbox for each partition of the slice. Each expects twice as many states as its last frontier had. */
+    /**
+     * An empty inbox for each partition of the slice. Each inbox is sized for twice as many states as its partition had
+     * in the last frontier.
+     */
     private PartitionInbox[] newInboxes(Slice before) {
         PartitionInbox[] inboxes = new PartitionInbox[before.links.length];
-        int[] states = new int[inboxes.length];
+        int[] frontierSizes = new int[inboxes.length];
         for (int chunk = 0; chunk < before.chunks.length; chunk++) {
             int partition = Links.partition(before.chunkPositions[chunk]);
-            states[partition - before.firstPartition] += before.chunkSizes[chunk];
+            frontierSizes[partition - before.firstPartition] += before.chunkSizes[chunk];
         }
         for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
-            inboxes[partitionIndex] = new PartitionInbox(keyWords, payloadWords, 2 * states[partitionIndex]);
+            inboxes[partitionIndex] = new PartitionInbox(keyWords, payloadWords, 2 * frontierSizes[partitionIndex]);
         }
         return inboxes;
     }
@@ -237,6 +258,7 @@ public final class SliceWork {
     private void deliver(List<SuccessorMessage> buffered, PartitionInbox[] inboxes, int firstPartition) {
         for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
             for (SuccessorMessage message : buffered) {
+                // This delivers only the message's successors that belong to this partition.
                 message.deliverTo(inboxes[partitionIndex], firstPartition + partitionIndex, partitionBits);
             }
         }

@@ -27,8 +27,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * A run that tries every way to interrupt one activity on one folio, as the model checker CHESS does with a bound of
- * one preemption. Random steps would hit such races only by luck.
+ * A run that tries every way to interrupt one activity on one folio, like a model checker that allows a single
+ * preemption. Random steps would hit such races only by luck.
  *
  * <p>An activity is a whole action of several steps, such as a swap-out: see {@link Activities}. The interrupted
  * activity is the <em>victim</em>. The state between two of its steps is a <em>race window</em>. For each window and
@@ -45,7 +45,11 @@ import java.util.function.Predicate;
  * <p>The cases are planned with {@link Activities#follow}, which runs an activity on the specification alone, up to a
  * limit on its steps. It adds the steps to a list, and returns the state after them.
  *
- * @param situation the kind of folio and machine
+ * <p>The <em>design</em> is the implementation under test. It may consist only of hooks, or may also change <em>core
+ * mm</em>, the generic memory management code.
+ *
+ * @param preset the machine, with all operations allowed
+ * @param situation the kind of folio and machine. The machine may have a second folio, the <em>neighbour</em>
  * @param start the state in which the victim begins
  * @param inPairs whether there are also cases with two interrupting activities in a row
  */
@@ -63,14 +67,19 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
      */
     private static final int MAX_HISTORY_LENGTH = 3;
 
-    /** The kinds that may be the second of two interruptions. They reuse or change what the first freed or mapped. */
+    /**
+     * The kinds of activity that may be the second of two interruptions. These kinds can reuse what the first
+     * interruption has freed, or change what it has mapped.
+     */
     private static final Set<Kind> SECOND_INTERRUPTIONS =
             Set.of(Kind.WRITE, Kind.GUP_WRITE, Kind.SWAP_OUT, Kind.DISCARD);
 
     private static final Set<Kind> FAULTS =
             Set.of(Kind.READ, Kind.READ_BYPASSING_SWAP_CACHE, Kind.READ_FREEING_SLOT, Kind.WRITE);
 
-    /** The steps of one interleaving, after the set-up. The first {@code window} of them are the victim's alone. */
+    /**
+     * The steps of one case, from the start state on. The victim is interrupted after the first {@code window} steps.
+     */
     private record Case(List<Op> steps, int window) {}
 
     /**
@@ -78,7 +87,8 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
      * are two groups:
      *
      * <ol>
-     *   <li>Swap faults on a private page, in each combination of tagging, neighbour and device.
+     *   <li>Swap faults on a private page, with and without tags, with each kind of neighbour, and on each kind of swap
+     *       device.
      *   <li>Enough further runs that each pair of values occurs in some run (pairwise testing). The values are the
      *       components of the {@link Situation}, the folio's history, and the victim.
      * </ol>
@@ -87,29 +97,31 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         // skipReason() is null if the design supports the machine.
         Predicate<Bounds> applies = bounds -> design.skipReason(bounds) == null;
         List<InterruptedRun> swapFaults = Situation.ofPrivatePages(applies).stream()
-                .filter(situation -> savesTags(design, situation))
+                .filter(situation -> takesPartInSwap(design, situation))
                 .flatMap(situation -> runsIn(situation, design, /* historyLength= */ 1).stream())
                 .filter(InterruptedRun::suspendsSwapFault)
                 .toList();
+        // The second group need not repeat the pairs of values that the first group covers.
         Set<List<Object>> covered = new HashSet<>();
         swapFaults.forEach(run -> covered.addAll(run.pairsFor(design)));
 
         List<InterruptedRun> candidates = new ArrayList<>();
         for (Situation situation : Situation.covering(applies)) {
-            int historyLength = savesTags(design, situation) ? MAX_HISTORY_LENGTH : 1;
+            int historyLength = takesPartInSwap(design, situation) ? MAX_HISTORY_LENGTH : 1;
             candidates.addAll(runsIn(situation, design, historyLength));
         }
         List<InterruptedRun> runs = new ArrayList<>(swapFaults);
+        // Pairs.choose() picks a few candidates that together cover all pairs of all candidates.
         runs.addAll(Pairs.choose(candidates, run -> run.pairsNotIn(covered, design)));
         return runs;
     }
 
     /**
-     * Whether the design takes part in swap. A design that has only hooks for dynamic tag storage does not, and the
-     * folio's history in swap makes no difference to it. To detect that case, this method removes dynamic tag storage
-     * from the machine, and asks whether the design still supports it.
+     * Whether the design has its own code for swap. Some designs only manage dynamic tag storage, so the folio's
+     * history in swap makes no difference to them. These designs do not support a machine without regions of dynamic
+     * tag storage, and that is how this method recognises them.
      */
-    private static boolean savesTags(Design design, Situation situation) {
+    private static boolean takesPartInSwap(Design design, Situation situation) {
         return design.skipReason(situation.bounds().withRegions(List.of())) == null;
     }
 
@@ -117,6 +129,7 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     private List<List<Object>> pairsNotIn(Set<List<Object>> covered, Design design) {
         return pairsFor(design).stream().filter(pair -> !covered.contains(pair)).toList();
     }
+
     /** Whether the victim is a fault on a page that was just swapped out. */
     boolean suspendsSwapFault() {
         return start.history().equals(List.of(Kind.SWAP_OUT)) && FAULTS.contains(victim.kind());
@@ -125,21 +138,25 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     /** All runs in a situation: one for each start state and each distinct victim that has more than one step. */
     private static List<InterruptedRun> runsIn(Situation situation, Design design, int historyLength) {
         String name = "races-" + Output.lower(situation.memory()).replace('_', '-');
-        Preset preset = DesignPresets.fitting(
-                new Preset(name, "short interruptions", situation.bounds(), Preset.MORE, Set.of()), design);
+        // Preset.MORE lists all optional groups of operations, and the empty set disables none of them.
+        Preset withAllOperations = new Preset(name, "short interruptions", situation.bounds(), Preset.MORE, Set.of());
+        // Apply the design's own settings for when tags are saved and zeroed.
+        Preset preset = DesignPresets.fitting(withAllOperations, design);
         Activities activities = new Activities(preset.bounds());
         List<InterruptedRun> runs = new ArrayList<>();
         for (Start start : situation.starts(preset.bounds(), activities, historyLength)) {
             Set<List<Op>> seenVictimSteps = new HashSet<>();
             for (Activity victim : activities.in(start.state())) {
-                // Page 0 of an activity belongs to the folio under test. Any other page belongs to the neighbouring
-                // folio.
-                if (victim.page() != 0 || duplicatesFirstProcess(victim, start.state())) {
+                // Page 0 belongs to the folio under test.
+                boolean isOnNeighbour = victim.page() != 0;
+                if (isOnNeighbour || duplicatesFirstProcess(victim, start.state())) {
                     continue;
                 }
                 List<Op> uninterruptedSteps = new ArrayList<>();
                 follow(activities.begin(victim, start.state()), start.state(), MOST_STEPS, uninterruptedSteps);
-                if (uninterruptedSteps.size() > 1 && seenVictimSteps.add(uninterruptedSteps)) {
+                boolean hasRaceWindow = uninterruptedSteps.size() > 1;
+                // Two victims with the same steps would give the same run, so only the first is added.
+                if (hasRaceWindow && seenVictimSteps.add(uninterruptedSteps)) {
                     runs.add(new InterruptedRun(
                             preset, situation, start, victim, getsTwoInterruptions(situation, victim, design)));
                 }
@@ -149,19 +166,21 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     }
 
     /**
-     * Whether a victim also gets two interruptions in a row. That triples the number of cases, so it needs three
-     * conditions. The situation is the simplest one ({@code isPlain}). The design is not written in C, where steps are
-     * slow. With an asynchronous device, the victim is a swap-out, because only a swap-out has more race windows than
-     * with a synchronous device.
+     * Whether a victim also gets two interruptions in a row. That triples the number of cases, so it is done only for
+     * the simplest situation, and only for a design whose steps are fast.
      */
     private static boolean getsTwoInterruptions(Situation situation, Activity victim, Design design) {
-        return situation.isPlain()
-                && design.stepCost() == 1
-                && (situation.device() == Device.SYNC || victim.kind() == Kind.SWAP_OUT);
+        // A design written in C has a higher step cost.
+        boolean hasFastSteps = design.stepCost() == 1;
+        // An asynchronous device adds race windows only to a swap-out. For any other victim, it would repeat the cases
+        // of the synchronous device.
+        boolean addsNewCases = situation.device() == Device.SYNC || victim.kind() == Kind.SWAP_OUT;
+        return situation.isPlain() && hasFastSteps && addsNewCases;
     }
 
     /**
-     * The combinations of values that this run tests; see {@link Situation#pairs}. Each is only compared for equality.
+     * The pairs of values that this run tests, such as {@code [SHMEM, ASYNC]}. A combination of more than two values
+     * that must be tested together is listed as a "pair" too. The lists are only compared for equality.
      */
     List<List<Object>> pairs() {
         List<List<Object>> pairs = new ArrayList<>(situation.pairs(List.of(start.history(), victim)));
@@ -178,7 +197,8 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     private List<List<Object>> pairsFor(Design design) {
         List<List<Object>> pairs = pairs();
         if (!design.hasOnlyHooks()) {
-            situation.paths().forEach(value -> pairs.add(List.of(start.history(), victim, value)));
+            List<Object> valuesThatSelectCode = situation.paths();
+            valuesThatSelectCode.forEach(value -> pairs.add(List.of(start.history(), victim, value)));
         }
         return pairs;
     }
@@ -200,7 +220,8 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         Set<Case> cases = new LinkedHashSet<>();
         for (int window = 1; window < uninterruptedSteps.size(); window++) {
             Machine suspended = follow(activities.begin(victim, start), start, window, new ArrayList<>());
-            for (List<Op> interruption : interruptions(activities, suspended, uninterruptedSteps.get(window))) {
+            Op resumption = uninterruptedSteps.get(window);
+            for (List<Op> interruption : interruptions(activities, suspended, resumption)) {
                 cases.add(caseOf(activities, window, interruption));
             }
         }
@@ -221,7 +242,8 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     }
 
     /**
-     * The steps of each activity, or pair of activities, that changes the state in which the victim is suspended.
+     * Lists the ways to interrupt the suspended victim, each as a list of steps. An interruption is one activity, or
+     * two activities in a row. An activity that changes nothing is left out.
      *
      * @param resumption the victim's next step. An activity that begins with this step only continues the victim, and
      *     is left out
@@ -237,10 +259,10 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
             interruptions.add(steps);
             for (Activity second : activities.in(between)) {
                 if (inPairs && SECOND_INTERRUPTIONS.contains(second.kind())) {
-                    List<Op> pair = new ArrayList<>(steps);
-                    Machine afterSecond = follow(activities.begin(second, between), between, MOST_STEPS, pair);
+                    List<Op> stepsOfBoth = new ArrayList<>(steps);
+                    Machine afterSecond = follow(activities.begin(second, between), between, MOST_STEPS, stepsOfBoth);
                     if (!afterSecond.equals(between)) {
-                        interruptions.add(pair);
+                        interruptions.add(stepsOfBoth);
                     }
                 }
             }
@@ -248,6 +270,7 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         return interruptions;
     }
 
+    /** A rough estimate, from which the default budget of a search is computed. */
     @Override
     public int expectedSteps() {
         return inPairs ? 2_400 : 1_100;
@@ -256,8 +279,8 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     /** Takes the steps of each case. A step is skipped if the design's own choices have made it impossible. */
     @Override
     public void run(LiveRun run) {
-        // Tag storage that holds no tags can hold ordinary data. The situation says in which frames the cleanup puts
-        // data.
+        // After each case, the cleanup stores ordinary data in the unused blocks of dynamic tag storage, and frees it
+        // again. The situation says which frames of a block get that data.
         Cleanup cleanup = new Cleanup(run, new KernelGoals(preset.bounds(), run::allows) {
             @Override
             protected List<Integer> framesForData(int blockPages) {
@@ -266,19 +289,20 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         });
         int previousWindow = 0;
         for (Case interleaving : cases()) {
-            // Comparing the states is costly. Cases with the same window share the steps before the window, so only the
-            // first of these cases compares after each shared step. The cleanup reads all tags back, and compares only
-            // at its end.
+            // Take the steps up to the window. Comparing the design's state with the specification's is costly. All
+            // cases with the same window share these steps, so only the first of these cases compares the states.
             boolean isNewWindow = interleaving.window() > previousWindow;
             run.compareEvery(isNewWindow ? EACH_STEP : NEVER);
             previousWindow = interleaving.window();
             start.steps().forEach(run::takeIfEnabled);
             interleaving.steps().subList(0, interleaving.window()).forEach(run::takeIfEnabled);
+            // Take the interruption and the rest of the victim.
             run.compareEvery(EACH_STEP);
             interleaving.steps().stream().skip(interleaving.window()).forEach(run::takeIfEnabled);
+            // Read all tags back and free everything. The cleanup compares the states only once, at its end.
             run.compareEvery(NEVER);
             cleanup.appendKeeping(FIRST_MM);
-            // The next case needs an empty machine.
+            // The next case needs an empty machine, so stop if the cleanup has left anything over.
             if (run.isOver() || !Cleanup.leftOver(run.machine()).isEmpty()) {
                 return;
             }

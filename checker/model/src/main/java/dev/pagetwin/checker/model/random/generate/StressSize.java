@@ -14,9 +14,15 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 
 /**
- * The size of one {@link StressRun}: its machine, how many pages it fills, and how long it goes on. {@link #ofLap}
- * lists the sizes for one <em>lap</em>, which is one pass of the search through all kinds of stress machine.
+ * The size of one {@link StressRun}, which is a long random run on a large machine: its machine, how many pages it
+ * fills, and how long it goes on. {@link #ofLap} lists the sizes for one <em>lap</em>, which is one pass of the search
+ * through all kinds of stress machine.
  *
+ * <p>There are three kinds of stress machine. The first fills swap. The second fills <em>contpte blocks</em>, which are
+ * groups of contiguous PTEs that share a TLB entry. The third fills <em>dynamic tag storage</em>, where a
+ * <em>region</em> of data frames has its tags in <em>blocks</em> of other frames.
+ *
+ * @param preset the machine, and the operations that random steps may use
  * @param pages the number of pages that the stress run fills
  * @param steps the length to aim for. The run fills and drains its pages in rounds: at least two, and more until it has
  *     taken this many steps
@@ -25,7 +31,7 @@ public record StressSize(Preset preset, int pages, int steps) {
     /** The start of the name of each stress run's preset. */
     public static final String PREFIX = "stress-";
 
-    /** The 16-byte tag granules in a page of 4 KB, and below of 16 KB and 64 KB. */
+    /** The number of granules in a page of 4 KB. A granule is 16 bytes that share one tag. */
     private static final int GRANULES_4K = 256;
 
     private static final int GRANULES_16K = 1024;
@@ -43,7 +49,10 @@ public record StressSize(Preset preset, int pages, int steps) {
      */
     private static final List<Integer> REGION_STARTS = List.of(0, 2, 16);
 
-    /** The optional groups of operations that the random steps of a stress run may use. */
+    /**
+     * A <em>path</em> is a group of operations, such as all steps of migration. These are the optional paths that the
+     * random steps of a stress run may use.
+     */
     private static final Set<String> PATHS = Set.of(
             "tag-range",
             "tag-heap",
@@ -71,11 +80,12 @@ public record StressSize(Preset preset, int pages, int steps) {
      * <ul>
      *   <li>Machines at a limit. Each is large in one way only, since it would otherwise be too slow. Its counts lie
      *       just above a power of two, where tables and fields overflow.
-     *   <li>Machines of medium size for swap, contpte and tag storage. Their parameters (dimensions) are combined by
-     *       pairwise testing; see {@link Pairs}.
+     *   <li>Machines of medium size for swap, contpte and tag storage. Their parameters are combined by pairwise
+     *       testing: any two values of two parameters occur together in some machine.
      * </ul>
      *
-     * @param lap from 0. Each lap has other combinations, and every second lap doubles some limits
+     * @param lap the number of the lap, counted from 0. Each lap has other combinations, and every second lap doubles
+     *     some limits
      */
     public static List<StressSize> ofLap(long lap) {
         RandomNumbers random = RandomNumbers.of(lap);
@@ -90,7 +100,7 @@ public record StressSize(Preset preset, int pages, int steps) {
     }
 
     /** A minimal machine with 4 KB pages, which the callers enlarge. */
-    private static Bounds base(boolean slotCache, boolean async) {
+    private static Bounds minimalMachine(boolean slotCache, boolean async) {
         Profile profile =
                 new Profile(Profile.SaveAt.WRITEBACK, slotCache, async ? Profile.Device.ASYNC : Profile.Device.SYNC);
         return new Bounds(
@@ -105,47 +115,47 @@ public record StressSize(Preset preset, int pages, int steps) {
     }
 
     /**
-     * The machines that are large in one way. {@code withSizes} takes processes, addresses and swap slots, and
-     * {@code withPages} takes frames. {@code withOrder} sets the largest folio order, and {@code withCont} the PTEs in
-     * a contpte block. A machine with "history" in its name is small, but is run for many steps.
+     * The machines that are large in one way. {@code withPages} sets the number of frames. {@code withOrder} sets the
+     * largest folio order, and {@code withCont} the PTEs in a contpte block. A machine with "history" in its name is
+     * small, but is run for many steps.
      *
      * @param scale 1 or 2; multiplies some of the counts
      */
     private static List<StressSize> atLimits(RandomNumbers random, int scale) {
-        Bounds base = base(/* slotCache= */ random.oneIn(3), /* async= */ random.oneIn(3));
+        Bounds base = minimalMachine(/* slotCache= */ random.oneIn(3), /* async= */ random.oneIn(3));
         Bounds contpte = base.withGranules(FEW_GRANULES);
         return List.of(
-                newSize("full-swap", base.withSizes(2, 640, 320), /* pages= */ 300, /* steps= */ 4500),
-                newSize("history", base.withSizes(2, 12, 8), /* pages= */ 6, /* steps= */ 40_000),
-                newSize("processes", base.withSizes(Bounds.MAX_MMS, 4, 16), /* pages= */ 3, /* steps= */ 1200),
-                newSize("high-numbers", base.withSizes(2, Va.MAX, 3 * 32_768), /* pages= */ 24, /* steps= */ 100),
+                newSize("full-swap", base.withSizes(/* mms= */ 2, /* vas= */ 640, /* slots= */ 320), /* pages= */ 300, /* steps= */ 4500),
+                newSize("history", base.withSizes(/* mms= */ 2, /* vas= */ 12, /* slots= */ 8), /* pages= */ 6, /* steps= */ 40_000),
+                newSize("processes", base.withSizes(/* mms= */ Bounds.MAX_MMS, /* vas= */ 4, /* slots= */ 16), /* pages= */ 3, /* steps= */ 1200),
+                newSize("high-numbers", base.withSizes(/* mms= */ 2, /* vas= */ Va.MAX, /* slots= */ 3 * 32_768), /* pages= */ 24, /* steps= */ 100),
                 newSize(
                         "many-pages",
-                        base.withSizes(1, 1200 * scale, 2048 * scale),
+                        base.withSizes(/* mms= */ 1, /* vas= */ 1200 * scale, /* slots= */ 2048 * scale),
                         /* pages= */ 1200 * scale,
                         /* steps= */ 100),
                 newSize(
                         "contpte-history",
-                        contpte.withPages(48).withSizes(3, 48, 16).withOrder(4).withCont(16),
+                        contpte.withPages(48).withSizes(/* mms= */ 3, /* vas= */ 48, /* slots= */ 16).withOrder(4).withCont(16),
                         /* pages= */ 32,
                         /* steps= */ 4000 * scale),
                 newSize(
                         "contpte-blocks",
                         contpte.withPages(1152)
-                                .withSizes(1, 1152, 16)
+                                .withSizes(/* mms= */ 1, /* vas= */ 1152, /* slots= */ 16)
                                 .withOrder(4)
                                 .withCont(16),
                         /* pages= */ 1152,
                         /* steps= */ 200),
                 newSize(
                         "contpte-16k",
-                        contpte.withPages(384).withSizes(2, 384, 1).withOrder(7).withCont(128),
+                        contpte.withPages(384).withSizes(/* mms= */ 2, /* vas= */ 384, /* slots= */ 1).withOrder(7).withCont(128),
                         /* pages= */ 256,
                         /* steps= */ 100),
                 newSize(
                         "full-tag-blocks",
                         withTagStorage(
-                                        base.withSizes(1, 544, 4),
+                                        base.withSizes(/* mms= */ 1, /* vas= */ 544, /* slots= */ 4),
                                         /* blocks= */ 2,
                                         /* blockPages= */ 9,
                                         randomRegionStart(random))
@@ -155,7 +165,7 @@ public record StressSize(Preset preset, int pages, int steps) {
                 newSize(
                         "tag-block-history",
                         withTagStorage(
-                                        base.withSizes(2, 8, 4),
+                                        base.withSizes(/* mms= */ 2, /* vas= */ 8, /* slots= */ 4),
                                         /* blocks= */ 3,
                                         /* blockPages= */ 1,
                                         randomRegionStart(random))
@@ -165,7 +175,7 @@ public record StressSize(Preset preset, int pages, int steps) {
                 newSize(
                         "many-tag-blocks",
                         withTagStorage(
-                                base.withSizes(1, 72, 4),
+                                base.withSizes(/* mms= */ 1, /* vas= */ 72, /* slots= */ 4),
                                 /* blocks= */ 68,
                                 /* blockPages= */ 1,
                                 randomRegionStart(random)),
@@ -178,16 +188,23 @@ public record StressSize(Preset preset, int pages, int steps) {
     }
 
     /**
-     * Adds machines that fill swap. Here and below, the numbers given to {@link Pairs#covering} say how many values
-     * each dimension has, and each {@code choice} holds the index of one value for each dimension.
+     * Chooses combinations of parameters by pairwise testing. Parameter {@code i} has {@code valueCounts[i]} possible
+     * values. In each returned array, element {@code i} is the index of the value chosen for that parameter.
+     */
+     private static List<int[]> pairwiseChoices(RandomNumbers random, int... valueCounts) {
+         return Pairs.covering(random, valueCounts);
+     }
+
+     /**
+      * Adds machines that fill swap.
      */
     private static void addSwapMachines(List<StressSize> sizes, RandomNumbers random) {
         int number = 0;
-        for (int[] choice : Pairs.covering(random, 3, 3, 3, 4, 2, 2, 2, 2, 2)) {
+        for (int[] choice : pairwiseChoices(random, 3, 3, 3, 4, 2, 2, 2, 2, 2)) {
             int pages = List.of(32, 80, 144).get(choice[0]);
             int processes = 1 + choice[1];
             int granules = List.of(GRANULES_4K, GRANULES_16K, GRANULES_64K).get(choice[2]);
-            // The kinds of memory are private pages, shmem, and folios of order 2 and 4.
+            // Kind 0 is private pages, kind 1 is shmem, and kinds 2 and 3 are folios of order 2 and 4.
             int memoryKind = choice[3];
             boolean isShmem = memoryKind == 1;
             int order = List.of(0, 0, 2, 4).get(memoryKind);
@@ -200,11 +217,14 @@ public record StressSize(Preset preset, int pages, int steps) {
             int slots = hasSpareSlots ? 4096 : nextMultipleOf32;
             int framesOfThreeFolios = 3 * (1 << order);
             int frames = hasSpareFrames ? pages + 16 : Math.max(FEW_FRAMES, framesOfThreeFolios);
-            Bounds bounds = base(hasSlotCache, isAsync)
+            // A shmem file is a little longer than the range that maps it. Without shmem, the file is empty.
+            int filePages = isShmem ? pages + 3 : 0;
+            // There are twice as many addresses as pages, so that mremap can move them.
+            Bounds bounds = minimalMachine(hasSlotCache, isAsync)
                     .withPages(frames)
-                    .withSizes(processes, 2 * pages, slots)
+                    .withSizes(processes, /* vas= */ 2 * pages, slots)
                     .withGranules(granules)
-                    .withOffsets(isShmem ? pages + 3 : 0)
+                    .withOffsets(filePages)
                     .withOrder(order)
                     .withDevices(devices);
             number++;
@@ -217,18 +237,19 @@ public record StressSize(Preset preset, int pages, int steps) {
      */
     private static void addContpteMachines(List<StressSize> sizes, RandomNumbers random) {
         int number = 0;
-        for (int[] choice : Pairs.covering(random, 2, 2, 2, 2)) {
+        for (int[] choice : pairwiseChoices(random, 2, 2, 2, 2)) {
             int blocksPerFolio = 1 + choice[0];
             int folios = 2 + choice[1];
             int processes = 2 + choice[2];
             int blockPtes = List.of(16, 32).get(choice[3]);
             int folioPages = blockPtes * blocksPerFolio;
             int pages = folioPages * folios;
-            Bounds bounds = base(/* slotCache= */ false, /* async= */ false)
+            int folioOrder = Integer.numberOfTrailingZeros(folioPages);
+            Bounds bounds = minimalMachine(/* slotCache= */ false, /* async= */ false)
                     .withGranules(FEW_GRANULES)
                     .withPages(pages + folioPages)
-                    .withSizes(processes, 2 * pages, folioPages)
-                    .withOrder(Integer.numberOfTrailingZeros(folioPages))
+                    .withSizes(processes, /* vas= */ 2 * pages, /* slots= */ folioPages)
+                    .withOrder(folioOrder)
                     .withCont(blockPtes);
             number++;
             sizes.add(newSize("contpte-" + number, bounds, pages, /* steps= */ 300));
@@ -238,16 +259,18 @@ public record StressSize(Preset preset, int pages, int steps) {
     /** Adds machines that fill the blocks of dynamic tag storage. */
     private static void addTagStorageMachines(List<StressSize> sizes, RandomNumbers random) {
         int number = 0;
-        for (int[] choice : Pairs.covering(random, 2, 2, 2, 2, 2)) {
+        for (int[] choice : pairwiseChoices(random, 2, 2, 2, 2, 2)) {
             int blocks = List.of(8, 18).get(choice[0]);
             int blockPages = List.of(1, 3).get(choice[1]);
             int order = List.of(2, 7).get(choice[2]);
             int processes = 1 + choice[3];
             boolean isAligned = choice[4] == 0;
-            int pages = Math.max(72, 1 << order);
-            Bounds machine = base(/* slotCache= */ false, /* async= */ false)
-                    .withSizes(processes, pages + (1 << order), /* slots= */ 4);
-            int start = isAligned ? 0 : random.pick(REGION_STARTS.subList(1, REGION_STARTS.size()));
+            int folioPages = 1 << order;
+            int pages = Math.max(72, folioPages);
+            Bounds machine = minimalMachine(/* slotCache= */ false, /* async= */ false)
+                    .withSizes(processes, /* vas= */ pages + folioPages, /* slots= */ 4);
+            List<Integer> unalignedStarts = REGION_STARTS.subList(1, REGION_STARTS.size());
+            int start = isAligned ? 0 : random.pick(unalignedStarts);
             Bounds bounds = withTagStorage(machine, blocks, blockPages, start);
             number++;
             sizes.add(newSize("tag-blocks-" + number, bounds.withOrder(order), pages, /* steps= */ 2000));
@@ -256,8 +279,10 @@ public record StressSize(Preset preset, int pages, int steps) {
 
     /** A size whose preset allows the operations that suit the machine. */
     private static StressSize newSize(String name, Bounds bounds, int pages, int steps) {
-        Set<String> paths = new HashSet<>(bounds.cont() > 1 ? CONTPTE_PATHS : PATHS);
-        if (!bounds.regions().isEmpty()) {
+        boolean hasContpte = bounds.cont() > 1;
+        boolean hasDynamicTagStorage = !bounds.regions().isEmpty();
+        Set<String> paths = new HashSet<>(hasContpte ? CONTPTE_PATHS : PATHS);
+        if (hasDynamicTagStorage) {
             paths.addAll(Set.of("batch", "tagged-alloc"));
         }
         return new StressSize(
@@ -265,8 +290,8 @@ public record StressSize(Preset preset, int pages, int steps) {
     }
 
     /**
-     * Gives the machine one region of dynamic tag storage, with the ratio of real hardware. Its data pages begin at
-     * frame {@code start}.
+     * Gives the machine one region of dynamic tag storage, with as many data pages for each page of tags as real
+     * hardware has. The data pages begin at frame {@code start}, and the pages of tags follow them.
      */
     private static Bounds withTagStorage(Bounds bounds, int blocks, int blockPages, int start) {
         int tagPages = blocks * blockPages;
@@ -281,7 +306,9 @@ public record StressSize(Preset preset, int pages, int steps) {
      * storage.
      */
     public boolean fillsSwap() {
-        return preset.bounds().cont() == 0 && preset.bounds().regions().isEmpty();
+        boolean lacksContpte = preset.bounds().cont() == 0;
+        boolean lacksDynamicTagStorage = preset.bounds().regions().isEmpty();
+        return lacksContpte && lacksDynamicTagStorage;
     }
 
     /** Names, for the report, the largest counts among the sizes: of tagged pages, swap slots, granules and so on. */
@@ -309,6 +336,7 @@ public record StressSize(Preset preset, int pages, int steps) {
         return "with " + String.join(", ", parts);
     }
 
+    /** Adds a phrase such as "320 swap slots" for the largest {@code number} among the sizes, unless that is 0. */
     private static void addLargest(
             List<String> parts, List<StressSize> sizes, String noun, ToIntFunction<StressSize> number) {
         int largest = sizes.stream().mapToInt(number).max().orElse(0);

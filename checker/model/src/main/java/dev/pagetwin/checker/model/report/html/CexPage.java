@@ -28,9 +28,10 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Renders a run as one self-contained HTML page. The page has the verdict and the list of steps. When the reader
- * selects a step, it shows that step's hook calls, the state before and after it, and the design's source. The
- * <em>design</em> is the implementation under test, and its <em>hooks</em> are the methods that the kernel calls.
+ * Renders a run as one self-contained HTML page. The run is usually a counterexample (<em>cex</em> for short), whose
+ * last step fails. The page has the verdict and the list of steps. When the reader selects a step, it shows that step's
+ * hook calls, the state before and after it, and the design's source. The <em>design</em> is the implementation under
+ * test, and its <em>hooks</em> are the methods that the kernel calls.
  *
  * <p>This class collects the values for the template {@code cex}, which lays out everything but the state. The script
  * {@code cex.js} draws the state from the JSON of {@link StateData}.
@@ -42,7 +43,13 @@ public final class CexPage {
      */
     private static final int DIFFERENCES_SHOWN = 3;
 
-    /** A {@link HookText.Row} whose place links to the source. */
+    /**
+     * One line in the list of a step's hook calls.
+     *
+     * @param nested whether the line is indented below a hook call
+     * @param isGap whether the line stands for calls that are left out
+     * @param place the source location of the call, as pieces of text that may be links
+     */
     private record HookRow(boolean nested, boolean isGap, String text, List<Piece> place) {}
 
     /** The states and hook calls of a replay of the run. */
@@ -60,7 +67,7 @@ public final class CexPage {
     /** The operation of each of the {@link #steps}. */
     private final List<Op> ops = new ArrayList<>();
 
-    /** The lines of advice, each split into plain text and links to the source. */
+    /** The hints on where to look for the bug. Each line is split into plain text and links to the source. */
     private final List<List<Piece>> advice = new ArrayList<>();
 
     /** The template's values, by name. */
@@ -86,6 +93,7 @@ public final class CexPage {
         if (design == null) {
             return page;
         }
+        // Name the lines of the design that have to do with the failure, and then the related files.
         return page.withAdvice(FailureAdvice.evidence(cex, recording, design))
                 .withAdvice(FailureAdvice.relatedFiles(cex, design));
     }
@@ -96,10 +104,9 @@ public final class CexPage {
         CexPage page = new CexPage(recording, design);
         page.model.put("failure", false);
         page.model.put("title", title);
-        page.model.put(
-                "about",
-                CexText.aboutMachine(preset, recording.after(0).spec().machine().bounds())
-                        .entrySet());
+        // The state after step 0 is the state at boot.
+        Bounds bounds = recording.after(0).spec().machine().bounds();
+        page.model.put("about", CexText.aboutMachine(preset, bounds).entrySet());
         steps.forEach(page::addPassingStep);
         return page;
     }
@@ -128,13 +135,18 @@ public final class CexPage {
         model.put("steps", steps);
         model.put("advice", advice);
         model.put("excerpts", sources.read());
-        model.put("hasHooks", design != null && design.probe().tracesCalls());
+        boolean recordsHookCalls = design != null && design.probe().tracesCalls();
+        model.put("hasHooks", recordsHookCalls);
         model.put("data", Templates.data(StateData.of(recording)));
         return Templates.page(CexPage.class, "cex", model, "cex.js", "cex.css");
     }
 
-    /** Indents the later steps of a call. Where a call resumes after a step of another call, adds its name. */
+    /**
+     * A system call or a page fault may take several steps. This marks all but its first step, which the page then
+     * indents. If a step of another call came in between, the resuming step also gets the name of its call.
+     */
     private void groupByCall() {
+        // A frame of the recording holds the states after one step.
         Bounds bounds = recording.frames().get(0).spec().machine().bounds();
         // For each step, the index of the first step of its call.
         List<Integer> firstSteps = StepGroups.of(bounds, ops).firstSteps();
@@ -143,8 +155,9 @@ public final class CexPage {
             boolean continuesCall = first != i;
             boolean isResumed = continuesCall && firstSteps.get(i - 1) != first;
             steps.get(i).put("continuesCall", continuesCall);
-            steps.get(i)
-                    .put("resumes", isResumed ? Ops.kindOf(ops.get(first)).path() + ", from step " + (first + 1) : "");
+            // The path of an operation is the part of its name before the dot, such as "reclaim".
+            String resumedCall = isResumed ? Ops.kindOf(ops.get(first)).path() + ", from step " + (first + 1) : "";
+            steps.get(i).put("resumes", resumedCall);
         }
     }
 
@@ -177,15 +190,19 @@ public final class CexPage {
         if (design == null) {
             return "Shown as recorded, not replayed: the states are the specification's. Give show the design to see its own.";
         }
-        Divergence now = recording.divergence();
-        if (now != null && now.step() == recorded.step() && now.failure() == recorded.failure()) {
+        // This is null if the replay has not failed.
+        Divergence replayed = recording.divergence();
+        if (replayed != null && replayed.step() == recorded.step() && replayed.failure() == recorded.failure()) {
             return "";
         }
-        return "On replay, " + (now == null ? "the implementation matches the specification" : "it " + now.summary())
+        return "On replay, " + (replayed == null ? "the implementation matches the specification" : "it " + replayed.summary())
                 + ".";
     }
 
-    /** Adds the file's own description, the reasons for the broken rules, and the size of the machine. */
+    /**
+     * Adds the description and root cause from the counterexample's file, why the broken rules exist, and the size of
+     * the machine.
+     */
     private void addBackground(Counterexample cex) {
         // An untitled file has a generated title and description, which only repeat its steps.
         String description = cex.description().stream().map(String::strip).collect(Collectors.joining(" "));
@@ -206,18 +223,22 @@ public final class CexPage {
      * </ol>
      */
     private void addSteps(Counterexample cex) {
-        int failing = cex.steps().size();
-        cex.steps().subList(0, failing - 1).forEach(this::addPassingStep);
-        Counterexample.Step last = cex.steps().get(failing - 1);
-        Map<String, Object> failed = addStep(last.op(), callsOfNextStep(), /* fails= */ true);
+        int stepCount = cex.steps().size();
+        cex.steps().subList(0, stepCount - 1).forEach(this::addPassingStep);
+        Counterexample.Step last = cex.steps().get(stepCount - 1);
+        Map<String, Object> failedStep = addStep(last.op(), callsOfNextStep(), /* fails= */ true);
         String expected = last.result().text();
+        // This is what the implementation has returned.
         String found = cex.divergence().implResult(expected);
-        failed.put("result", found.equals(expected) ? resultText(last.result()) : found + ", expected " + expected);
+        // A step can fail by its state although its result is right. Show both results only if they differ.
+        failedStep.put(
+                "result", found.equals(expected) ? resultText(last.result()) : found + ", expected " + expected);
 
         for (RecordedRun.LaterStep later : recording.progressCheck()) {
             addStep(later.op(), later.calls(), /* fails= */ false);
         }
-        addHeadingAbove(failing, "The check of progress goes on:");
+        addHeadingAbove(stepCount, "The check of progress goes on:");
+        // The end holds the failure's effect on user space (its harm), and the steps that lead to that effect.
         Counterexample.End end = cex.end();
         if (end != null && !end.steps().isEmpty()) {
             int first = steps.size();
@@ -238,6 +259,7 @@ public final class CexPage {
         addStep(step.op(), callsOfNextStep(), /* fails= */ false).put("result", resultText(step.result()));
     }
 
+    /** The page shows no result for a step that has simply succeeded. */
     private static String resultText(Result result) {
         return result.equals(Result.OK) ? "" : result.text();
     }
@@ -246,17 +268,22 @@ public final class CexPage {
     private @Nullable TracedStep callsOfNextStep() {
         int number = steps.size() + 1;
         boolean isInRecordedRange = number > recording.firstStep() && number <= recording.lastStep();
-        // Within the recorded range, a missing entry means that the step made no calls. Outside it, they are unknown.
+        // The recording may cover only some of the steps. For a step that it covers, a missing entry means that the
+        // step made no calls. For any other step, a missing entry means that the calls are unknown.
         return isInRecordedRange
                 ? recording.calls().getOrDefault(number, TracedStep.EMPTY)
                 : recording.calls().get(number);
     }
 
-    /** Adds a step, and returns its values so that the caller can set more. */
+    /**
+     * Adds a step, and returns its values for the template so that the caller can set more. {@code calls} is null if
+     * the step's hook calls were not recorded.
+     */
     private Map<String, Object> addStep(Op op, @Nullable TracedStep calls, boolean fails) {
         List<HookRow> hooks = new ArrayList<>();
         TracedStep knownCalls = calls == null ? TracedStep.EMPTY : calls;
         for (HookText.Row row : HookText.rows(knownCalls, recording.focus(), recording.divergence(), fails)) {
+            // Only a place in the user's own code becomes a link.
             List<Piece> place = row.byUser() ? sources.link(row.place()) : List.of(Piece.plain(row.place()));
             hooks.add(new HookRow(row.nested(), row.isGap(), row.text(), place));
         }
@@ -279,6 +306,7 @@ public final class CexPage {
     /** The link from the report of a whole run to a counterexample's page in the same directory. */
     public static RunPage.Found link(Counterexample cex) {
         Divergence divergence = cex.divergence();
+        // Name the broken rules. If the failure breaks no rule, name the kind of failure.
         String breaks =
                 divergence.broken().isEmpty() ? divergence.failure().verdict() : String.join(", ", divergence.broken());
         return new RunPage.Found(

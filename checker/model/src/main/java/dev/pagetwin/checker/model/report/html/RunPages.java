@@ -5,6 +5,7 @@ import dev.pagetwin.checker.common.report.RunPage.Found;
 import dev.pagetwin.checker.common.report.RunPage.Section;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.report.CheckJson;
 import dev.pagetwin.checker.model.report.CheckReport;
@@ -28,10 +29,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * each with a title, a note, a chart, and the headings and rows of a table. Any part but the title may be empty. A
  * heading that begins with {@code >} aligns its column to the right.
  *
+ * <p>A <em>preset</em> is a machine size with a set of allowed operations. A <em>property</em> is a rule that the
+ * checker verifies. It is only tested in the states or steps that meet its <em>precondition</em>. {@code Plots.grouped}
+ * formats a number with thousands separators.
+ *
  * <p>In each {@code of} method, {@code found} holds the links to the pages of the run's counterexamples. Sections that
  * depend on timing come last.
  */
 public final class RunPages {
+    // The values for the parts that a section does not have.
+    private static final String NO_NOTE = "";
+    private static final String NO_CHART = "";
+    private static final List<String> NO_HEADINGS = List.of();
+    private static final List<List<String>> NO_ROWS = List.of();
+
+    private static final double NANOS_PER_SECOND = 1e9;
+
     private RunPages() {}
 
     // ---- hunt
@@ -46,25 +59,27 @@ public final class RunPages {
                 "hunt", report.verdictLine(), List.of("seed " + report.seed()), found, sections, report.json());
     }
 
+    /** For each seeded bug, the length of its failing run before and after shrinking. */
     private static Section lengthsSection(HuntReport report) {
         Map<String, Plots.BeforeAndAfter> pairs = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();
         for (HuntReport.Row row : report.rows()) {
-            SeededBug bug = row.caught().bug();
-            Counterexample cex = row.caught().counterexample();
+            Hunt.Detected search = row.caught();
+            SeededBug bug = search.bug();
+            // The counterexample is null if the search has not found the bug.
+            Counterexample cex = search.counterexample();
             String foundBy = cex == null ? "not found" : "random search, seed " + report.seed();
             long length = cex == null ? 0 : cex.steps().size();
-            // found() is the failing run before shrinking.
-            long before = row.caught().found().size();
+            long lengthBeforeShrinking = search.found().size();
             if (cex != null) {
-                pairs.put(bug.id(), new Plots.BeforeAndAfter(before, length));
+                pairs.put(bug.id(), new Plots.BeforeAndAfter(lengthBeforeShrinking, length));
             }
             rows.add(List.of(
                     bug.id(),
                     foundBy,
-                    Plots.grouped(row.caught().steps()),
-                    String.format(Locale.ROOT, "%.1f", row.nanos() / 1e9),
-                    cex == null ? "-" : String.valueOf(before),
+                    Plots.grouped(search.steps()),
+                    String.format(Locale.ROOT, "%.1f", row.nanos() / NANOS_PER_SECOND),
+                    cex == null ? "-" : String.valueOf(lengthBeforeShrinking),
                     cex == null ? "-" : String.valueOf(length),
                     String.valueOf(bug.shortest()),
                     bug.property()));
@@ -85,8 +100,8 @@ public final class RunPages {
                 "Steps until found",
                 "Random steps taken (log scale).",
                 Plots.bars("Random steps taken until each bug was found", steps),
-                List.of(),
-                List.of());
+                NO_HEADINGS,
+                NO_ROWS);
     }
 
     // ---- check
@@ -124,11 +139,12 @@ public final class RunPages {
     }
 
     private static Section operationsSection(Coverage coverage) {
-        Map<String, Long> taken = new LinkedHashMap<>();
+        // The chart counts the steps that succeeded (taken) or returned an error (failed), but not the rejected steps.
+        Map<String, Long> timesRun = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();
         Ops.KINDS.forEach(kind -> {
             Coverage.Counts counts = coverage.operations().getOrDefault(kind.name(), new Coverage.Counts());
-            taken.put(kind.name(), counts.taken() + counts.failed());
+            timesRun.put(kind.name(), counts.taken() + counts.failed());
             rows.add(List.of(
                     kind.name(),
                     Plots.grouped(counts.taken()),
@@ -138,31 +154,35 @@ public final class RunPages {
         return new Section(
                 "Operations",
                 "How often each happened (log scale).",
-                Plots.bars("How often each operation happened", taken),
+                Plots.bars("How often each operation happened", timesRun),
                 List.of("operation", ">taken", ">failed", ">rejected"),
                 rows);
     }
 
-    /** A grid that shows which operations have run while each activity, such as a page's writeback, was in progress. */
+    /**
+     * A grid with a cell for each <em>race</em>: an operation that runs while an activity, such as a page's writeback,
+     * is in progress. {@link InFlight#ALL} lists the activities. The table lists the possible races that never
+     * occurred.
+     */
     private static Section racesSection(RaceCoverage races) {
-        List<String> rows = InFlight.ALL.stream().map(InFlight::name).toList();
+        List<String> activityNames = InFlight.ALL.stream().map(InFlight::name).toList();
         List<List<Plots.Cell>> cells = new ArrayList<>();
         List<List<String>> missed = new ArrayList<>();
-        for (int activity = 0; activity < rows.size(); activity++) {
+        for (int activity = 0; activity < activityNames.size(); activity++) {
             List<Plots.Cell> row = new ArrayList<>();
             for (int operation = 0; operation < Ops.KINDS.size(); operation++) {
                 RaceCoverage.Race race = new RaceCoverage.Race(InFlight.ALL.get(activity), Ops.KINDS.get(operation));
                 long count = races.taken(activity, operation);
-                // The reason why this race cannot occur, or null if it can.
-                String why = ImpossibleRaces.why(race);
+                // This is null if the race can occur.
+                String whyImpossible = ImpossibleRaces.why(race);
                 if (count > 0) {
                     row.add(Plots.Cell.hit(race + ": " + Plots.grouped(count) + " times"));
-                } else if (why == null) {
+                } else if (whyImpossible == null) {
                     row.add(Plots.Cell.missed(race + ": not reached"));
                     missed.add(
-                            List.of(rows.get(activity), Ops.KINDS.get(operation).name()));
+                            List.of(activityNames.get(activity), Ops.KINDS.get(operation).name()));
                 } else {
-                    row.add(Plots.Cell.impossible(race + ": impossible: " + why));
+                    row.add(Plots.Cell.impossible(race + ": impossible: " + whyImpossible));
                 }
             }
             cells.add(row);
@@ -171,7 +191,7 @@ public final class RunPages {
                 "Race coverage",
                 "A row for each activity in progress, a column for each operation in the order of the table above. Filled: "
                         + "taken; !: not reached; -: known to be impossible.",
-                Plots.grid("Race coverage", rows, Ops.KINDS.size(), cells),
+                Plots.grid("Race coverage", activityNames, Ops.KINDS.size(), cells),
                 List.of("in flight", "operation not taken, though possible"),
                 missed);
     }
@@ -189,16 +209,17 @@ public final class RunPages {
             return new Section(
                     "Replayed counterexamples",
                     report.replayed().countsAndReasons() + ".",
-                    "",
+                    NO_CHART,
                     List.of("failure"),
                     failures);
         }
         List<List<String>> rows = new ArrayList<>();
         report.replayed().bugs().forEach((bug, caught) -> rows.add(List.of(bug, caught ? "caught" : "not caught")));
-        String note = report.replayed().held() + " of " + report.replayed().files()
+        int filesAsExpected = report.replayed().held();
+        String note = filesAsExpected + " of " + report.replayed().files()
                 + " committed counterexamples gave the expected result.";
         return new Section(
-                "Seeded bugs caught by committed counterexamples", note, "", List.of("bug", "by its file"), rows);
+                "Seeded bugs caught by committed counterexamples", note, NO_CHART, List.of("bug", "by its file"), rows);
     }
 
     private static Section presetsSection(CheckReport report) {
@@ -209,7 +230,7 @@ public final class RunPages {
                         Plots.grouped(row.runs()),
                         Plots.grouped(row.perSecond())))
                 .toList();
-        return new Section("Presets", "", "", List.of("preset", ">steps", ">runs", ">steps per second"), rows);
+        return new Section("Presets", NO_NOTE, NO_CHART, List.of("preset", ">steps", ">runs", ">steps per second"), rows);
     }
 
     // ---- explore
@@ -227,15 +248,17 @@ public final class RunPages {
         return new RunPage("explore", report.verdictLine(), notes, found, sections, report.json());
     }
 
+    /** The size of each preset's search. A state is <em>stuck</em> if no operation changes anything in it. */
     private static Section statesSection(ExploreReport report) {
         Map<String, Long> states = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();
         for (ExplorationResult row : report.rows()) {
             String name = row.question().preset().name();
-            states.put(name, row.outcome().distinct());
+            long distinctStates = row.outcome().distinct();
+            states.put(name, distinctStates);
             rows.add(List.of(
                     name,
-                    Plots.grouped(row.outcome().distinct()),
+                    Plots.grouped(distinctStates),
                     Plots.grouped(row.outcome().transitions()),
                     String.valueOf(row.depth()),
                     String.valueOf(row.stuck()),
@@ -253,20 +276,22 @@ public final class RunPages {
         Map<String, List<Point>> curves = new LinkedHashMap<>();
         for (ExplorationResult row : report.rows()) {
             List<Point> points = new ArrayList<>();
-            for (int depth = 0; depth < row.outcome().levels().size(); depth++) {
-                points.add(new Point(depth, row.outcome().levels().get(depth)));
+            List<Long> newStatesByDepth = row.outcome().levels();
+            for (int depth = 0; depth < newStatesByDepth.size(); depth++) {
+                points.add(new Point(depth, newStatesByDepth.get(depth)));
             }
             curves.put(row.question().preset().name(), points);
         }
         return new Section(
                 "New states at each depth",
-                "",
+                NO_NOTE,
                 Plots.curves("New states at each depth", "depth", "new states", curves),
-                List.of(),
-                List.of());
+                NO_HEADINGS,
+                NO_ROWS);
     }
 
     private static Section operationsByPresetSection(ExploreReport report) {
+        // Each preset's taken() maps an operation to how often it ran. Add these counts up over all presets.
         Map<String, Long> totals = new TreeMap<>();
         report.rows().forEach(row -> row.taken().forEach((name, count) -> totals.merge(name, count, Long::sum)));
         List<String> presets = report.rows().stream()
@@ -303,6 +328,7 @@ public final class RunPages {
 
     // ---- shared
 
+    /** Adds the chart of the search's speed over time, unless no speed was measured. */
     private static void addThroughputSection(List<Section> sections, Throughput throughput, String unit) {
         Map<String, List<Point>> rates = throughput.rates();
         if (!rates.isEmpty()) {
@@ -310,8 +336,8 @@ public final class RunPages {
                     "Throughput over time",
                     "Timing varies between runs. With --steps, everything else is reproducible.",
                     Plots.curves("Throughput over time", "seconds", unit, rates),
-                    List.of(),
-                    List.of()));
+                    NO_HEADINGS,
+                    NO_ROWS));
         }
     }
 }

@@ -37,11 +37,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * picks the first that suits the current state.
  *
  * <p>A candidate is <em>possible</em> if the specification does not reject it. If none is possible, the <em>nearest
- * miss</em> is chosen, so that the error message gives a useful reason. The nearest miss is the first candidate whose
- * rejection is not in {@link #WRONG_CHOICE}. {@code op.guard(machine)} returns the reason for a rejection, or null if
- * the candidate is possible.
+ * miss</em> is chosen, so that the error message gives a useful reason. The nearest miss is the first candidate that is
+ * rejected for a better reason than a badly chosen frame, slot or child.
  *
- * <p>A parameter {@code inRelease} tells which operations the modelled Linux release has.
+ * <p>A file may model an older release of Linux, which lacks some operations. The parameter {@code inRelease} tests
+ * whether the release has an operation.
  */
 public final class StepCandidates {
     /** The arguments that default to their first value, whether or not the step is then possible. */
@@ -60,7 +60,7 @@ public final class StepCandidates {
     private final OpKind kind;
 
     /** The values to try for each argument, in order of preference. */
-    private final List<List<@Nullable Object>> domains;
+    private final List<List<@Nullable Object>> valuesByArgument;
 
     /** The indices of the arguments, starting with the argument that varies fastest from one candidate to the next. */
     private final List<Integer> fastestFirst = new ArrayList<>();
@@ -68,12 +68,13 @@ public final class StepCandidates {
     /** The access by another CPU that the line asks to race with the step, or null. */
     private final @Nullable Race race;
 
-    private StepCandidates(OpKind kind, List<List<@Nullable Object>> domains, @Nullable Race race) {
+    private StepCandidates(OpKind kind, List<List<@Nullable Object>> valuesByArgument, @Nullable Race race) {
         this.race = race;
         this.kind = kind;
-        this.domains = domains;
-        for (int arg = 0; arg < domains.size(); arg++) {
-            // Later arguments vary faster, except for the folio order; see candidate().
+        this.valuesByArgument = valuesByArgument;
+        for (int arg = 0; arg < valuesByArgument.size(); arg++) {
+            // Each argument goes to the front, so later arguments vary faster. The folio order goes to the back, so
+            // that all frames are tried for a large folio before a smaller folio is tried.
             if (kind.args().get(arg).name().equals("order")) {
                 fastestFirst.add(arg);
             } else {
@@ -84,26 +85,28 @@ public final class StepCandidates {
 
     /** The candidates for a line. {@code file} is the file's name, for error messages. */
     static StepCandidates of(WrittenStep step, Bounds bounds, String file) throws CexException {
-        List<List<@Nullable Object>> domains = new ArrayList<>();
+        List<List<@Nullable Object>> valuesByArgument = new ArrayList<>();
         for (OpKind.Arg arg : step.kind().args()) {
             Word given = step.arguments().get(arg.name());
             List<@Nullable Object> values = new ArrayList<>();
             if (given == null && step.kind().type() == Pin.class && arg.name().equals("write")) {
-                // Pin for writing by default. A read pin would succeed even if the file forgot the COW fault.
+                // Try only a pin for writing. If the file has forgotten the write fault before it, that gives an error.
+                // Falling back to a read pin would hide the mistake.
                 values.add(true);
             } else if (given == null) {
                 values.addAll(defaults(arg, bounds));
             } else {
+                // The line gives the value, so parse it.
                 values.add(new Choices(arg, bounds).readHandWritten(given));
             }
             if (values.isEmpty()) {
                 throw new CexException(
-                        file, step.line(), 1, "no value is left for " + arg.name() + "=; give larger bounds");
+                        file, step.line(), /* column= */ 1, "no value is left for " + arg.name() + "=; give larger bounds");
             }
-            domains.add(values);
+            valuesByArgument.add(values);
         }
         Word race = step.arguments().get(Raced.ARGUMENT);
-        return new StepCandidates(step.kind(), domains, race == null ? null : RaceReader.read(race, bounds));
+        return new StepCandidates(step.kind(), valuesByArgument, race == null ? null : RaceReader.read(race, bounds));
     }
 
     /**
@@ -113,11 +116,13 @@ public final class StepCandidates {
      * @throws CexException if the text is not a step within the machine's bounds
      */
     public static Op read(String text, Machine machine) throws CexException {
-        // The text is line 1 of a file without a name.
+        // Treat the text as line 1 of a file without a name. A Line may be joined from several pieces, and has one
+        // here.
         Line.Piece wholeLine = new Line.Piece(/* at= */ 0, /* number= */ 1, /* before= */ 0);
         Words words = new Line("", Texts.printable(text), List.of(wholeLine)).words();
         Word name = words.next();
-        WrittenStep step = WrittenStep.parse(1, name, words);
+        WrittenStep step = WrittenStep.parse(/* line= */ 1, name, words);
+        // A line of a file may end with the result that it expects. That is not allowed here.
         if (step.expected() != null) {
             throw name.unexpected("a result", "only a step");
         }
@@ -129,20 +134,31 @@ public final class StepCandidates {
      * preference.
      */
     public static StepCandidates of(OpKind kind, Function<OpKind.Arg, List<@Nullable Object>> values) {
-        List<List<@Nullable Object>> domains = new ArrayList<>();
+        List<List<@Nullable Object>> valuesByArgument = new ArrayList<>();
         for (OpKind.Arg arg : kind.args()) {
-            domains.add(values.apply(arg));
+            valuesByArgument.add(values.apply(arg));
         }
-        return new StepCandidates(kind, domains, /* race= */ null);
+        return new StepCandidates(kind, valuesByArgument, /* race= */ null);
     }
 
     /** All possible candidates, or else only the nearest miss. Empty if there is no candidate at all. */
     public List<Op> possibleOrNearest(Machine machine) {
-        List<Op> possible = candidates().filter(op -> op.guard(machine) == null).toList();
-        if (!possible.isEmpty() || domains.stream().anyMatch(List::isEmpty)) {
+        List<Op> possible = candidates().filter(op -> isPossible(op, machine)).toList();
+        boolean hasNoCandidates = valuesByArgument.stream().anyMatch(List::isEmpty);
+        if (!possible.isEmpty() || hasNoCandidates) {
             return possible;
         }
         return List.of(choose(machine, /* expected= */ null, /* inRelease= */ op -> true));
+    }
+
+    /** The guard of an operation returns the reason why the specification rejects it, or null if it does not. */
+    private static boolean isPossible(Op op, Machine machine) {
+        return op.guard(machine) == null;
+    }
+
+    private static boolean isNearMiss(Op op, Machine machine) {
+        Rejection reason = op.guard(machine);
+        return reason != null && !WRONG_CHOICE.contains(reason);
     }
 
     /** The values to try for an omitted argument. Writes come before reads, and large folios before small ones. */
@@ -150,14 +166,18 @@ public final class StepCandidates {
         List<@Nullable Object> values = new ArrayList<>(arg.domain(bounds));
         // Null stands for page=none or slot=none, an injected allocation failure, which is never a default.
         values.removeIf(value -> value == null);
+        // An Op.Alloc says which allocations fail, and by default none does. An argument with an implied value is an
+        // option that lines normally leave out.
         boolean triesOnlyFirstValue =
                 DEFAULT_TO_FIRST_VALUE.contains(arg.name()) || arg.type() == Op.Alloc.class || arg.implied() != null;
         if (triesOnlyFirstValue) {
             return values.subList(0, 1);
         }
         if (arg.type() == Prot.class) {
+            // An omitted protection means read and write.
             values.removeIf(value -> value != Prot.RW);
         } else if (arg.name().equals("write") || arg.name().equals("order")) {
+            // The values are listed as false before true, and small orders before large orders.
             Collections.reverse(values);
         }
         return values;
@@ -180,13 +200,10 @@ public final class StepCandidates {
             chosen = firstMatching(inRelease.and(op -> op.guard(machine) == rejected.reason()));
         }
         if (chosen == null) {
-            chosen = firstMatching(inRelease.and(op -> op.guard(machine) == null));
+            chosen = firstMatching(inRelease.and(op -> isPossible(op, machine)));
         }
         if (chosen == null) {
-            chosen = firstMatching(inRelease.and(op -> {
-                Rejection reason = op.guard(machine);
-                return reason != null && !WRONG_CHOICE.contains(reason);
-            }));
+            chosen = firstMatching(inRelease.and(op -> isNearMiss(op, machine)));
         }
         if (chosen == null) {
             chosen = firstMatching(inRelease);
@@ -194,16 +211,19 @@ public final class StepCandidates {
         return chosen == null ? candidate(0) : chosen;
     }
 
-    /** For an error message: one possible step of each kind of operation, {@link #abbreviated}. */
+    /**
+     * Lists, for an error message, one possible step of each kind of operation. Every location is tried, and the other
+     * arguments take their defaults.
+     */
     static List<String> possible(Machine machine, Predicate<Op> inRelease) {
         List<String> steps = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
-            List<List<@Nullable Object>> domains = new ArrayList<>();
+            List<List<@Nullable Object>> valuesByArgument = new ArrayList<>();
             for (OpKind.Arg arg : kind.args()) {
-                domains.add(isLocation(arg) ? arg.domain(machine.bounds()) : defaults(arg, machine.bounds()));
+                valuesByArgument.add(isLocation(arg) ? arg.domain(machine.bounds()) : defaults(arg, machine.bounds()));
             }
-            Op op = new StepCandidates(kind, domains, /* race= */ null)
-                    .firstMatching(inRelease.and(candidate -> candidate.guard(machine) == null));
+            Op op = new StepCandidates(kind, valuesByArgument, /* race= */ null)
+                    .firstMatching(inRelease.and(candidate -> isPossible(candidate, machine)));
             if (op != null) {
                 steps.add(abbreviated(op));
             }
@@ -220,6 +240,7 @@ public final class StepCandidates {
     static String abbreviated(Op op) {
         StringBuilder text = new StringBuilder(Ops.kindOf(op).name());
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
+            // The default is the first process, address or device, which has index 0.
             if (isLocation(arg) && arg.of(op) instanceof Id id && id.index() > 0) {
                 text.append(' ').append(arg.name()).append('=').append(id.symbol());
             }
@@ -231,25 +252,26 @@ public final class StepCandidates {
         return candidates().filter(test).findFirst().orElse(null);
     }
 
-    /** At most {@link ReplayCost#MAX_OPERATIONS} candidates. */
+    /**
+     * The candidates in order of preference. There may be very many, so they end at {@link ReplayCost#MAX_OPERATIONS}.
+     */
     private Stream<Op> candidates() {
         long count = 1;
-        for (List<@Nullable Object> domain : domains) {
+        for (List<@Nullable Object> domain : valuesByArgument) {
             count = Math.min(count * domain.size(), ReplayCost.MAX_OPERATIONS);
         }
         return IntStream.range(0, (int) count).mapToObj(this::candidate);
     }
 
     /**
-     * The candidate with this index, which is read as a number with one digit for each argument. The last argument
-     * varies fastest. The folio order varies slower than all arguments before it, so a smaller folio is tried only
-     * after all frames.
+     * The candidate with this index. The index is read as a mixed-radix number with one digit for each argument, and
+     * each digit selects a value of its argument. {@link #fastestFirst} lists the arguments from the lowest digit up.
      */
     private Op candidate(int index) {
-        List<@Nullable Object> values = new ArrayList<>(Collections.<@Nullable Object>nCopies(domains.size(), null));
+        List<@Nullable Object> values = new ArrayList<>(Collections.<@Nullable Object>nCopies(valuesByArgument.size(), null));
         int remaining = index;
         for (int arg : fastestFirst) {
-            List<@Nullable Object> domain = domains.get(arg);
+            List<@Nullable Object> domain = valuesByArgument.get(arg);
             values.set(arg, domain.get(remaining % domain.size()));
             remaining /= domain.size();
         }
