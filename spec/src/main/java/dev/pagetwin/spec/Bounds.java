@@ -27,8 +27,8 @@ import org.apiguardian.api.API;
  * @param order the largest order of a folio, 0 if every folio is one page. Presets use smaller orders than the kernel,
  *     whose smallest large anonymous folio has order 2
  * @param devices swap devices, at most 29, between which the slots are divided evenly, in order
- * @param cont {@code CONT_PTES}: how many PTEs form a contpte block, which shares one TLB entry. A power of two, or 0\n
- *     *     to disable contpte. It affects only the checks of hardware rules, not what a step does
+ * @param cont {@code CONT_PTES}: how many PTEs form a contpte block, which shares one TLB entry. A power of two, or 0
+ *     to disable contpte
  * @param regions the regions of dynamic tag storage, each a range of data pages and the pages that hold their tags. The
  *     list is empty if every page has fixed tag storage
  */

@@ -19,11 +19,9 @@ import java.util.Arrays;
  *
  * <ul>
  *   <li>The <em>swap cache</em> has a page for the slot.
- *   <li>A fault
- * is reading the slot without using the swap cache. The fault has then <em>claimed</em> the slot.
- *   <li>The slot is
- * in the <em>swap slot cache</em>. Despite the similar name, that holds no pages: it is a list of slots that are no
- * longer used, and that wait to be freed.
+ *   <li>A fault is reading the slot without using the swap cache. The fault has then <em>claimed</em> the slot.
+ *   <li>The slot is in the <em>swap slot cache</em>. Despite the similar name, that holds no pages: it is a list of
+ *       slots that are no longer used, and that wait to be freed.
  * </ul>
  */
 public final class SwapMap {

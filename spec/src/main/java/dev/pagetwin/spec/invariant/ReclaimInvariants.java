@@ -22,13 +22,16 @@ import java.util.List;
 /**
  * Invariants of the steps of reclaim: it writes a dirty page back before it frees it, leaves mlocked pages alone, and
  * takes only available swap slots. Below, {@code users(slot)} is the swap count, and a folio is {@code cached} if it is
- * in the swap cache. A page is <em>given up</em> if no swap entry refers to its slot, and the page has also lost the
- * slot or all its mappings.
+ * in the swap cache. A page is <em>given up</em> if nobody needs a copy of it in swap any more: its slot has no swap
+ * entry, and the page has either left the swap cache or is no longer mapped.
+ *
+ * <p>Each rule compares the states before and after one step. {@code checks.expect(holds, location...)} records one
+ * check. States share their unchanged parts, so {@code ==} finds a part that the step has not touched.
  */
 final class ReclaimInvariants {
     static final List<Invariant> ALL = List.of(
-            // The invariant NoLostData cannot see a missing write: while a page is in the swap cache, the model does
-            // not keep its older copy on the device.
+            // While a page is in the swap cache, the model stores its data only in the page, not on the device. A
+            // missing write therefore loses no data in the model, and needs this invariant of its own.
             Invariant.named("DirtyPageIsWrittenBack")
                     .says(
                             "A page that is newer than its copy in swap stays dirty until it is unmapped and written back, or given up.")
@@ -54,7 +57,7 @@ final class ReclaimInvariants {
     private static void checkMlocked(TakenStep step, MmId id, Mm old, Mm now, Checks checks) {
         old.vmas().forEach((va, vma) -> {
             if (vma.locked() && old.present(va) != null) {
-                boolean stays = now.ptes().has(va) && now.swap(va) == null;
+                boolean stays = now.ptes().has(va) && now.swap(va) == null; // a migration entry counts as staying
                 boolean isMoved = old.call() instanceof Call.Moving && now.swap(va) == null;
                 checks.expect(stays || isMoved || step.op() instanceof Punch, id, va);
             }
@@ -75,7 +78,7 @@ final class ReclaimInvariants {
                     addFolio(m, entry.page(), dirty);
                 }
             });
-            if (mm.call() instanceof Call.Poking tracer) {
+            if (mm.call() instanceof Call.Poking tracer) { // a ptrace write in progress
                 addFolio(m, tracer.page(), dirty);
             }
         });
@@ -84,6 +87,7 @@ final class ReclaimInvariants {
 
     /** Adds all pages of the page's folio to the set. */
     private static void addFolio(Machine m, Pfn page, BitSet pages) {
+        // If the page is in the set, its whole folio is already.
         if (!pages.get(page.index()) && !m.free(page)) {
             int head = m.head(page).index();
             pages.set(head, head + m.folio(page).pages());
@@ -139,6 +143,7 @@ final class ReclaimInvariants {
             return true;
         }
         SlotId slot = m.slotOf(page);
+        // Count the dirty PTEs that map the page, in all address spaces.
         int dirtyPtes = m.mms()
                 .sum(mm -> mm.ptes()
                         .count(pte -> pte instanceof Pte.Present entry
@@ -165,6 +170,7 @@ final class ReclaimInvariants {
                 && step.after().folio(page).writeback() == (m.bounds().profile().device() == Profile.Device.ASYNC);
     }
 
+    /** Checks each slot that the step has taken into use. */
     private static void checkNewSlots(TakenStep step, Checks checks) {
         Machine before = step.before();
         if (before.slots() != step.after().slots()) {

@@ -17,15 +17,23 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Parses {@code presets.txt}, which has the hand-written presets. Its first comment describes the format. A preset is a
- * row with its name and bounds, followed by indented {@code about}, {@code on} and {@code off} lines. Other lines
- * define a {@code group} (a name for a list of operations), an {@code alias} (an old name of a preset), or
- * {@code twins} (presets derived by {@link Widening}).
+ * Parses {@code presets.txt}, which has the hand-written presets. A <em>preset</em> is a named configuration of the
+ * model: its sizes ({@link Bounds}) and its enabled operations.
+ *
+ * <p>Each preset is a row with its name and sizes, followed by indented lines. {@code about} describes the preset,
+ * {@code on} enables kernel paths, and {@code off} disables operations or argument values.
+ *
+ * <p>There are three other kinds of line. {@code group} names a list of operations, for use in {@code off} lines.
+ * {@code alias} gives an old name of a preset. {@code twins} names enlarged copies of presets, which {@link Widening}
+ * derives.
  */
 final class PresetTable {
     private static final String FILE = "presets.txt";
 
-    /** The values of the {@code swap} column. "Direct" means that there is no swap slot cache. */
+    /**
+     * The kernel configurations that a row can name: when tags are saved, whether there is a swap slot cache ("direct"
+     * means there is none), and the kind of swap device. With {@code scrub}, as on SPARC, a zeroed page gets zero tags.
+     */
     private static final Map<String, Profile> PROFILES = Map.of(
             "async", new Profile(SaveAt.WRITEBACK, /* slotCache= */ true, Device.ASYNC),
             "sync", new Profile(SaveAt.WRITEBACK, /* slotCache= */ true, Device.SYNC),
@@ -34,9 +42,12 @@ final class PresetTable {
             "unmap-direct", new Profile(SaveAt.UNMAP, /* slotCache= */ false, Device.ASYNC),
             "sparc", new Profile(SaveAt.UNMAP, /* slotCache= */ false, Device.SYNC, /* scrub= */ true));
 
-    /** Data pages per page of tag storage, scaled down from {@link Region#RATIO}. */
+    /**
+     * How many data pages have their tags in one page. Hardware has {@link Region#RATIO}, too many for a small model.
+     */
     static final int RATIO = 4;
 
+    /** The position in a row of the name of its profile, after the preset's name and seven sizes. */
     private static final int PROFILE_COLUMN = 8;
 
     private static final Pattern SPACES = Pattern.compile(" +");
@@ -76,10 +87,10 @@ final class PresetTable {
     private void add(String line) {
         if (line.startsWith("group ")) {
             String[] words = SPACES.split(line, 3);
-            groups.put(words[1], words[2]);
+            groups.put(words[1], words[2]); // group NAME operation, operation...
         } else if (line.startsWith("alias ")) {
             String[] words = SPACES.split(line);
-            aliases.put(words[1], words[2]);
+            aliases.put(words[1], words[2]); // alias OLD NEW
         } else if (line.startsWith("twins ")) {
             String[] words = SPACES.split(line, 3);
             // The line is "twins PREFIX NAME, NAME...". Each name gets the prefix, such as wide-3mms-.
@@ -88,6 +99,7 @@ final class PresetTable {
             }
         } else if (line.startsWith(" ")) {
             String[] words = SPACES.split(line.strip(), 2);
+            // An indented line belongs to the last preset. Presets are immutable, so replace it.
             Preset current = presets.remove(presets.size() - 1);
             presets.add(withProperty(current, words[0], words[1]));
         } else {
@@ -140,7 +152,7 @@ final class PresetTable {
             case "regions" ->
                 bounds.withRegions(
                         TableText.require(RegionText.parse(value, RATIO, bounds.pages()), "malformed regions"));
-            case "claim" -> {
+            case "claim" -> { // when a page's memory for tags is reserved
                 Claim claim = Claim.valueOf(value.toUpperCase(Locale.ROOT).replace('-', '_'));
                 yield bounds.withProfile(bounds.profile().withClaim(claim));
             }

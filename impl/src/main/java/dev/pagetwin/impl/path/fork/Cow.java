@@ -19,8 +19,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link #reuse} makes the PTE writable in one step. Otherwise {@link #copy} copies the page without the page table
  * lock, and {@link #map} installs the copy unless the PTE has changed meanwhile.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class Cow extends KernelPath {
     public Cow(Core k) {
@@ -47,8 +53,8 @@ public class Cow extends KernelPath {
     }
 
     /**
-     * {@code wp_can_reuse_anon_folio}: whether this mapping is the only reference, apart from a removable swap cache
-     * reference. Always false for large folios and KSM pages.
+     * {@code wp_can_reuse_anon_folio}: whether this PTE holds the only reference to the page. A reference of the swap
+     * cache is ignored if the page can be removed from the swap cache now. Always false for large folios and KSM pages.
      */
     protected boolean reusable(@PfnNo int pfn) {
         int swapCacheRefs = k.frames.inSwapCache(pfn) ? 1 : 0;
@@ -64,7 +70,7 @@ public class Cow extends KernelPath {
 
     // ---- reuse
 
-    /** {@code wp_page_reuse}: the sole owner keeps the page. An already exclusive page stays in the swap cache. */
+    /** {@code wp_page_reuse}: makes the PTE writable without a copy, because no other process uses the page. */
     public long reuse(int mm, @VpnNo int va) {
         Rejection rejection = guard(mm, va);
         if (rejection != null) {
@@ -75,6 +81,7 @@ public class Cow extends KernelPath {
         if (!exclusive && !reusable(pfn)) {
             return ResultCode.rejected(Rejection.SHARED);
         }
+        // A page that is not exclusive yet becomes so only if the swap cache gives up its reference.
         if (!exclusive && k.frames.inSwapCache(pfn)) {
             k.release.freeSwap(pfn);
         }
@@ -84,7 +91,7 @@ public class Cow extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Makes the PTE writable. */
+    /** {@code ptep_set_access_flags}: makes the PTE writable and dirty. */
     protected void makeWritable(int mm, @VpnNo int va, long pte) {
         k.mms.setAccessFlags(
                 mm, va, PteCodec.present(PteCodec.pfn(pte), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true));
@@ -93,7 +100,8 @@ public class Cow extends KernelPath {
     // ---- copy
 
     /**
-     * {@code wp_page_copy}, up to retaking the page table lock. Holds a reference on both pages. Can fail with ENOMEM.
+     * The first half of {@code wp_page_copy}: allocates a page and copies the mapped page to it. The fault then holds a
+     * reference on both pages until {@link #map}. Fails with ENOMEM if the allocation fails.
      *
      * @param to the frame for the copy, or {@link Ids#NO_PFN} if its allocation fails
      * @param busy whether the page has a transient extra reference, which prevents its reuse
@@ -104,6 +112,7 @@ public class Cow extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         @PfnNo int from = PteCodec.pfn(k.mms.pte(mm, va));
+        // Linux would reuse this page instead of copying it.
         if (exclusive(from) || (!busy && reusable(from))) {
             return ResultCode.rejected(Rejection.EXCLUSIVE);
         }
@@ -122,12 +131,15 @@ public class Cow extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Whether the fault has {@code FAULT_FLAG_UNSHARE}. */
+    /**
+     * Whether the fault has {@code FAULT_FLAG_UNSHARE}: it wants a private copy, for a pin, but does not write. That is
+     * never so for a write fault, but a subclass uses this code for such faults.
+     */
     protected boolean unshares() {
         return false;
     }
 
-    /** {@code copy_user_highpage}: copies the data, then the tags. */
+    /** {@code copy_user_highpage}: copies the data, then the tags. {@code tagged} is whether the VMA has tags. */
     protected void copyPage(@PfnNo int to, @PfnNo int from, boolean tagged) {
         k.frames.setData(to, k.frames.data(from));
         copyTags(to, from, tagged);
@@ -153,6 +165,7 @@ public class Cow extends KernelPath {
         if (unchanged) {
             replace(mm, va, pte, from, to);
         } else {
+            // Drop the only reference to the copy, which frees it.
             k.release.put(to);
         }
         k.release.put(from);
@@ -172,6 +185,7 @@ public class Cow extends KernelPath {
         // An unshare fault only wants a private copy, and maps it without write permission.
         Prot prot = unshare ? VmaFlags.prot(vma).min(Prot.RO) : Prot.RW;
         k.mapping.mapNew(mm, va, PteCodec.present(to, prot, VmaFlags.mte(vma), /* dirty= */ !unshare));
+        // Drop the old PTE's mapping and reference. The caller drops the fault's own reference.
         k.release.unmap(from);
     }
 }

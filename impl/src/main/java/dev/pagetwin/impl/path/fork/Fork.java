@@ -16,11 +16,17 @@ import dev.pagetwin.spec.id.ZapReason;
 
 /**
  * {@code dup_mmap} and {@code copy_pte_range}. The step {@link #fork} creates the child and copies all VMAs at once.
- * Each {@link #copyPte} then copies one populated PTE, and {@code k.calls} remembers the next. Other threads may run
- * between these steps.
+ * Each {@link #copyPte} then copies one non-empty PTE. {@code k.calls} holds the child and the address of the next PTE
+ * meanwhile. Other threads may run between these steps.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class Fork extends KernelPath {
     public Fork(Core k) {
@@ -88,6 +94,7 @@ public class Fork extends KernelPath {
             proceed(mm, child, copied ? va + pages : va);
             return ResultCode.OK;
         }
+        // A pinned page cannot be shared, so the step ForkCopy must run instead of this step.
         if (PteCodec.isPresent(pte) && needsCopy(PteCodec.pfn(pte))) {
             return ResultCode.rejected(Rejection.PINNED);
         }
@@ -107,7 +114,10 @@ public class Fork extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** {@code page_needs_cow_for_dma}: the page is pinned, and {@link ForkCopy} must copy it. */
+    /**
+     * {@code page_needs_cow_for_dma}: whether the child needs its own copy of the page, because the page is exclusive
+     * and pinned. The other {@code needsCopy} is about the PTEs of a VMA.
+     */
     protected boolean needsCopy(@PfnNo int pfn) {
         return k.mapping.staysExclusive(pfn);
     }
@@ -147,6 +157,7 @@ public class Fork extends KernelPath {
             k.mms.tables().wrprotectAll(mm, va, 1);
         }
         long copy = PteCodec.mkYoung(shared);
+        // map raises the page's mapcount, and installs the child's PTE.
         k.mapping.map(child, va, copy);
         k.arch.copyPte(mm, child, va, copy);
     }

@@ -17,8 +17,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * that its content cannot change. {@link #merge} then replaces it with another protected page of equal content, or
  * {@link #mergeZero} with the zero page.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class Ksm extends KernelPath {
     public Ksm(Core k) {
@@ -39,7 +45,8 @@ public class Ksm extends KernelPath {
     }
 
     /**
-     * Whether the page can be merged at all. {@code memcmp_pages} treats a tagged page as different from every other.
+     * Whether the page may be merged at all, which it may not if it has memory tags. On arm64 {@code memcmp_pages}
+     * reports a tagged page as different from every other page.
      */
     protected boolean comparable(@PfnNo int pfn) {
         return !k.storage.tagged(pfn);
@@ -48,10 +55,10 @@ public class Ksm extends KernelPath {
     // ---- protect
 
     /**
-     * {@code write_protect_page}: write-protects and cleans the PTE, and dirties the folio. Fails with EBUSY on an
-     * extra reference.
+     * {@code write_protect_page}: makes the PTE read-only and clean, and makes the page a dirty, non-exclusive KSM
+     * page. Fails with EBUSY on an extra reference, whose holder could still write to the page.
      *
-     * @param busy whether there is a transient extra reference
+     * @param busy whether to act as if another thread held a brief extra reference to the page
      */
     public long protect(int mm, @VpnNo int va, boolean busy) {
         Rejection rejection = requireSmallPrivatePage(mm, va);
@@ -83,7 +90,7 @@ public class Ksm extends KernelPath {
 
     // ---- merge
 
-    /** {@code replace_page}: the PTE maps another page of the same content. */
+    /** {@code replace_page}: points the PTE, read-only, at the page {@code to}, which has the same content. */
     public long merge(int mm, @VpnNo int va, @PfnNo int to) {
         Rejection rejection = mergeGuard(mm, va, to);
         if (rejection != null) {
@@ -98,6 +105,9 @@ public class Ksm extends KernelPath {
         return ResultCode.OK;
     }
 
+    /**
+     * Requires two different, unlocked KSM pages with equal data and without tags. {@code to} must be mapped somewhere.
+     */
     private @Nullable Rejection mergeGuard(int mm, @VpnNo int va, @PfnNo int to) {
         Rejection rejection = requireSmallPrivatePage(mm, va);
         if (rejection != null) {
@@ -123,6 +133,7 @@ public class Ksm extends KernelPath {
         if (k.frames.locked(mappedPage) || k.frames.locked(to)) {
             return Rejection.FOLIO_LOCKED;
         }
+        // Only protect() makes a KSM page, so any other page could still be written.
         if (!isKsm(mappedPage) || !isKsm(to)) {
             return Rejection.WRITABLE;
         }
@@ -140,7 +151,7 @@ public class Ksm extends KernelPath {
         k.frames.get(pfn);
     }
 
-    /** Drops the mapping of the replaced page. */
+    /** Passes the old PTE's dirty bit on to its page, and drops the PTE's mapping and reference. */
     protected void dropOldMapping(long pte) {
         k.release.keepDirty(pte, PteCodec.pfn(pte));
         k.release.unmap(PteCodec.pfn(pte));
@@ -148,7 +159,9 @@ public class Ksm extends KernelPath {
 
     // ---- the zero page
 
-    /** {@code replace_page} with {@code use_zero_pages}. */
+    /**
+     * {@code replace_page} with {@code use_zero_pages}: replaces a KSM page full of zeroes with the shared zero page.
+     */
     public long mergeZero(int mm, @VpnNo int va) {
         Rejection rejection = requireSmallPrivatePage(mm, va);
         if (rejection != null) {

@@ -10,7 +10,12 @@ import dev.pagetwin.spec.id.VpnNo;
 
 /**
  * Drops references to pages and swap slots, and frees them when the last is gone. Also adds folios to the swap cache
- * and removes them, since the swap cache holds a reference on both the page and its slot.
+ * and removes them, since the swap cache holds a reference on both the page and its slot. {@code k} is the kernel's
+ * state. Small protected methods exist so that a subclass can override one with a deliberate bug.
+ *
+ * <p>A slot is in use while it has a <em>swap count</em>, which counts its swap entries, or {@code SWAP_HAS_CACHE}. An
+ * unused slot may wait in the <em>swap slot cache</em> before it is freed. Despite the similar name that is not the
+ * swap cache: it holds no pages.
  */
 public class Release extends KernelPath {
     public Release(Core k) {
@@ -19,7 +24,10 @@ public class Release extends KernelPath {
 
     // ---- pages
 
-    /** {@code folio_unlock}, then drops the isolation reference. */
+    /**
+     * Ends the isolation of a folio by reclaim or migration: unlocks it, and drops the reference that came with the
+     * lock.
+     */
     public void unlock(@PfnNo int pfn) {
         k.frames.setLock(pfn, FolioLock.NONE);
         put(pfn);
@@ -46,7 +54,7 @@ public class Release extends KernelPath {
         put(pfn);
     }
 
-    /** {@code unpin_user_page}: drops a pin and its reference. */
+    /** {@code unpin_user_page}: drops the pin that was taken through this address, and the pin's reference. */
     public void unpin(int mm, @VpnNo int va) {
         @PfnNo int pfn = k.mms.pin(mm, va);
         k.mms.removePin(mm, va);
@@ -77,8 +85,8 @@ public class Release extends KernelPath {
     }
 
     /**
-     * {@code free_swap_slot}: queues the slot in the swap slot cache, or frees it if that is disabled or swapoff is
-     * running.
+     * {@code free_swap_slot}: puts an unused slot in the swap slot cache. Frees the slot at once instead if that cache
+     * is disabled, or if a swapoff is running.
      */
     protected void freeSwapSlot(@SlotNo int slot) {
         if (k.tuning.slotCache() && !k.swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF)) {
@@ -94,13 +102,17 @@ public class Release extends KernelPath {
         k.swap.setFree(slot);
     }
 
+    /** {@code arch_swap_invalidate_page}: lets the architecture free the memory tags that it has saved for the slot. */
     protected void invalidate(@SlotNo int slot) {
         k.arch.swapInvalidatePage(slot);
     }
 
     // ---- the swap cache
 
-    /** {@code add_to_swap_cache}: uses one slot and takes one reference per page. */
+    /**
+     * {@code add_to_swap_cache}: gives the folio's pages consecutive slots from {@code slot}. The swap cache takes one
+     * reference for each page.
+     */
     public void addToSwapCache(@PfnNo int pfn, @SlotNo int slot) {
         @PfnNo int head = k.frames.head(pfn);
         k.frames.setSlot(pfn, slot);
@@ -111,13 +123,14 @@ public class Release extends KernelPath {
     }
 
     /**
-     * {@code delete_from_swap_cache}: releases the slots, then the folio. As in {@code put_swap_folio}, a large folio's
-     * slots skip the swap slot cache if all are unused.
+     * {@code delete_from_swap_cache}: takes the folio out of the swap cache, releases its slots that have no swap
+     * entry, and drops the swap cache's references.
      */
     public void deleteFromSwapCache(@PfnNo int pfn) {
         @PfnNo int head = k.frames.head(pfn);
         @SlotNo int slot = k.frames.slot(head);
         int pages = k.frames.pages(pfn);
+        // As in put_swap_folio, the slots of a large folio are freed at once if none of them has a swap entry.
         boolean skipsSlotCache = pages > 1 && !swapped(pfn);
         k.frames.setSlot(pfn, Ids.NO_SLOT);
         for (int i = 0; i < pages; i++) {
@@ -138,7 +151,8 @@ public class Release extends KernelPath {
      * its data.
      */
     public void dropFromSwapCache(@PfnNo int head) {
-        // The arch hook may allocate memory to save the tags. No failure is injected here.
+        // This hook is the architecture's last chance to save the folio's tags. It may allocate memory between
+        // beginAllocations and endAllocations. NEVER means that none of these allocations is made to fail.
         k.tagAccess.beginAllocations(FailNth.NEVER);
         k.arch.swapCacheDropped(head, k.frames.slot(head));
         k.tagAccess.endAllocations();
@@ -168,7 +182,10 @@ public class Release extends KernelPath {
         return k.swap.count(slot) > 0;
     }
 
-    /** {@code folio_free_swap}. Dirties the folio, which is now the only copy. */
+    /**
+     * {@code folio_free_swap}: takes a folio without swap entries out of the swap cache. The folio then holds the only
+     * copy of its data, so it is marked dirty.
+     */
     public void freeSwap(@PfnNo int pfn) {
         k.frames.setDirty(pfn, true);
         deleteFromSwapCache(pfn);

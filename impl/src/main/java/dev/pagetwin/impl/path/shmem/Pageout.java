@@ -17,15 +17,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * {@code shrink_folio_list} for shmem. {@link #isolate} locks a page of the page cache, and {@link #unmap} clears each
- * of its PTEs. A page that was never written is freed by {@link #drop}. Any other moves to the swap cache in
- * {@link #writepage}, where {@link Reclaim} takes over the locked page. {@link #putback} gives up at any point.
+ * of its PTEs. A page that was never written is freed by {@link #drop}. {@link #writepage} moves any other page to the
+ * swap cache, and {@link Reclaim} then writes it out. {@link #putback} unlocks the page early, after any step.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). {@code k.cache} is the page cache of the shmem file. A method that
- * returns a {@code Rejection} returns null if its preconditions hold. Small protected methods exist so that a seeded
- * bug can override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number. {@code k.cache} is the page cache of the model's one
+ * shmem file.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class Pageout extends KernelPath {
-    /** The references of an unmapped page that only the page cache and reclaim hold. */
+    /**
+     * The reference count of a page that nobody uses: one reference of the page cache, and one from {@link #isolate}.
+     */
     private static final int CACHED_AND_ISOLATED = 2;
 
     public Pageout(Core k) {
@@ -73,6 +81,7 @@ public class Pageout extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         long cleared = k.mms.clearPte(mm, va);
+        // If the PTE was dirty, mark the page dirty.
         k.release.keepDirty(cleared, pfn);
         k.frames.removeRmap(pfn);
         k.release.put(pfn);
@@ -93,6 +102,7 @@ public class Pageout extends KernelPath {
         }
         boolean isUnused = k.frames.refcount(pfn) == CACHED_AND_ISOLATED;
         if (isUnused) {
+            // Leave a hole in the file, and drop the page cache's reference. unlock then drops the last reference.
             k.cache.delete(k.cache.offset(pfn));
             k.release.put(pfn);
         }
@@ -104,8 +114,8 @@ public class Pageout extends KernelPath {
      * {@code shmem_writepage}: moves the page to the swap cache, leaving a swap entry in the file. Fails with ENOSPC
      * without a slot, or ENOMEM if saving tags fails.
      *
-     * @param tagalloc which allocations for saved tags are made to fail. This step allocates only if the arch hooks
-     *     save tags at unmap
+     * @param slot the slot to allocate, or {@link Ids#NO_SLOT} to make that allocation fail
+     * @param tagalloc which of the arch hook's memory allocations are made to fail
      */
     public long writepage(@PfnNo int pfn, @SlotNo int slot, FailNth tagalloc) {
         Rejection rejection = writepageGuard(pfn, slot, tagalloc);
@@ -117,6 +127,8 @@ public class Pageout extends KernelPath {
             return ResultCode.failed(Errno.ENOSPC);
         }
         int off = k.cache.offset(pfn);
+        // A shmem PTE is cleared without a swap entry. So an architecture that normally saves tags at unmap must save
+        // them here instead. Its hook may allocate only between beginAllocations and endAllocations.
         k.tagAccess.beginAllocations(tagalloc);
         boolean saved = k.arch.shmemWritepage(off, slot, pfn);
         k.tagAccess.endAllocations();
@@ -126,6 +138,7 @@ public class Pageout extends KernelPath {
         }
         addToSwapCache(pfn, slot);
         deleteFromPageCache(pfn, slot);
+        // Hand the lock over to the steps of Reclaim.
         k.frames.setLock(pfn, FolioLock.RECLAIM);
         return ResultCode.OK;
     }
@@ -154,7 +167,10 @@ public class Pageout extends KernelPath {
         return k.guards.canAllocSlots(slot, /* order= */ 0);
     }
 
-    /** {@code add_to_swap_cache} and {@code swap_shmem_alloc}: the slot's one user is the shmem file. */
+    /**
+     * {@code add_to_swap_cache} and {@code swap_shmem_alloc}: adds the page to the swap cache, dirty, and raises the
+     * slot's swap count to 1 for the swap entry in the shmem file.
+     */
     protected void addToSwapCache(@PfnNo int pfn, @SlotNo int slot) {
         k.release.addToSwapCache(pfn, slot);
         k.swap.duplicate(slot);

@@ -17,8 +17,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>lazyfree</em>. Reclaim may later {@link #discard} it without writing it to swap, unless a store has dirtied it
  * again.
  *
- * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
- * preconditions hold. Small protected methods exist so that a seeded bug can override them.
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.frames} holds the page frames ({@code get} takes a
+ * reference, and {@code head} finds a folio's first page), {@code k.mms} the VMAs and page tables, and
+ * {@code k.release} drops references. {@code k.arch} has the <em>arch hooks</em>: the architecture's code for memory
+ * tags, which is under test. {@code va} is a virtual page number.
+ *
+ * <p>A step is <em>rejected</em>, and changes nothing, if a precondition does not hold. A method that returns a
+ * {@code Rejection} returns that reason, or null if the step may run. The small protected methods exist so that a
+ * subclass can override one with a deliberate bug, which the checker must then find.
  */
 public class LazyFree extends KernelPath {
     public LazyFree(Core k) {
@@ -28,8 +34,8 @@ public class LazyFree extends KernelPath {
     // ---- mark
 
     /**
-     * {@code madvise_free_pte_range}, for one page. A swap entry is freed at once. A page that cannot be marked is
-     * skipped.
+     * {@code madvise_free_pte_range}, for one address. A swap entry there is freed at once, and a present page is made
+     * lazyfree. If the page cannot be marked, the step still succeeds, without any effect.
      */
     public long mark(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
@@ -58,9 +64,14 @@ public class LazyFree extends KernelPath {
         k.zap.freeSwapAndCache(slot);
     }
 
-    /** Whether the page is order-0, no other process needs it, and it can be locked and leave the swap cache. */
+    /**
+     * Whether the page can become lazyfree. It must be a single page that is not a KSM page, and no other process may
+     * need its content. If it is in the swap cache, it must be able to leave.
+     */
     private boolean canMark(int mm, @PfnNo int pfn) {
         boolean cached = k.frames.inSwapCache(pfn);
+        // Linux locks the page only to remove it from the swap cache or to clear its dirty flag. It does not wait for
+        // the lock.
         boolean needsLock = cached || k.frames.dirty(pfn);
         return !k.frames.large(pfn)
                 && !isKsm(pfn)
@@ -69,7 +80,7 @@ public class LazyFree extends KernelPath {
                 && (!cached || k.release.canFreeSwap(pfn));
     }
 
-    /** {@code PageKsm}: whether another page may be merged into this one at any time. */
+    /** {@code PageKsm}. A KSM page must keep its content, since KSM may map it into another process at any time. */
     protected boolean isKsm(@PfnNo int pfn) {
         return k.frames.ksm(pfn);
     }
@@ -99,6 +110,7 @@ public class LazyFree extends KernelPath {
 
     /** Whether the address space maps any page of the folio with a clean PTE. */
     private boolean hasCleanPte(int mm, @PfnNo int head) {
+        // firstWithPage finds the next present PTE or migration entry in a range, or returns NO_VPN.
         @VpnNo int va = k.mms.firstWithPage(mm, 0, k.mms.lastVa());
         while (va != Ids.NO_VPN) {
             long pte = k.mms.pte(mm, va);
@@ -110,6 +122,7 @@ public class LazyFree extends KernelPath {
         return false;
     }
 
+    /** Takes the page out of the swap cache, and makes both the page and its PTE clean, so that a later store shows. */
     private void markPage(int mm, @VpnNo int va, @PfnNo int pfn) {
         if (k.frames.inSwapCache(pfn)) {
             k.release.deleteFromSwapCache(pfn);
@@ -125,7 +138,7 @@ public class LazyFree extends KernelPath {
     /**
      * {@code try_to_unmap_one} for a lazyfree page. Fails with EBUSY if it is dirty or has an extra reference.
      *
-     * @param busy whether there is a transient extra reference
+     * @param busy whether to act as if another thread held a brief extra reference to the folio
      */
     public long discard(int mm, @VpnNo int va, boolean busy) {
         Rejection rejection = canDiscard(mm, va);
@@ -137,10 +150,12 @@ public class LazyFree extends KernelPath {
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
+        // If the PTE is dirty, mark the folio dirty, so that isRedirtied sees it.
         k.release.keepDirty(pte, pfn);
         if (hasExtraReference(pfn, busy) || isRedirtied(pfn)) {
             if (k.frames.large(pfn)) {
-                // Linux clears the PTE before these tests, and then restores it. That unfolds a contpte block.
+                // Linux clears the PTE before these tests, and then restores it. Only for a large folio does that leave
+                // a trace: it breaks up a contpte block, a group of PTEs that share one TLB entry.
                 k.mms.setPte(mm, va, k.mms.clearPte(mm, va));
             }
             k.frames.setLazyFree(pfn, false);
@@ -164,7 +179,7 @@ public class LazyFree extends KernelPath {
         return ResultCode.failed(Errno.EBUSY);
     }
 
-    /** Checks the preconditions for discarding a lazyfree mapping. */
+    /** Requires a present PTE or PMD, outside any mlocked VMA, whose folio is lazyfree and unlocked. */
     public @Nullable Rejection canDiscard(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canUnmapPteOrPmd(mm, va);
         if (rejection != null) {

@@ -20,10 +20,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Steps that do a whole call on many pages at once. The implementation has optimised entry points for them, and these
  * records specify them. Each record stands for a sequence of ordinary operations with nothing in between, and so adds
- * no behaviour. Presets and exhaustive searches do not use them, and they are not among {@code Ops.KINDS}.
+ * no behaviour. They are not in the catalogue of operations ({@code Ops.KINDS}), so exhaustive searches do not try
+ * them.
  *
  * <p>Unless a record says otherwise, the first operation that fails or is rejected ends the sequence, and gives its
  * result. The earlier ones keep their effect.
+ *
+ * <p>The comments name ordinary operations as trace files do: {@code zap} clears one PTE, and {@code stg} stores one
+ * memory tag. A guard here checks only that the range exists, and returns null to allow the step. {@link BulkSteps} and
+ * {@link BulkSwap} run the sequences, starting from the state {@code m}.
  */
 public sealed interface Bulk extends Op {
     @Override
@@ -106,8 +111,11 @@ public sealed interface Bulk extends Op {
         }
 
         /**
-         * Returns the tags for one page of the range. They start as the tags that {@link TagHeap} would write. The
-         * page's number in the range is added to each, modulo {@code tag + 1}, so that neighbouring pages differ.
+         * Returns the tags, one for each granule, that this step writes to one page. The page looks like a heap of
+         * {@code objects} objects, with tags up to {@code tag}. The page's number is then added to each tag, modulo
+         * {@code tag + 1}, so that neighbouring pages differ.
+         *
+         * @param page the page's position in the range, from 0
          */
         public byte[] tagsOf(int page, int granules) {
             byte[] tags = HeapTags.of(granules, objects, tag);

@@ -28,7 +28,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The steps of a write fault on a read-only PTE of a writable VMA ({@code do_wp_page}): reuse the page, or copy it and
  * then map the copy. In each step, {@code guard} returns null if it can be taken in state {@code m}, and {@code step}
- * returns the result and the next state.
+ * returns the result and the next state. A guard that does not return null returns the reason to reject the step, and
+ * so do the helpers that return a {@code Rejection}.
+ *
+ * <p>A page is <em>exclusive</em> if it has {@code PageAnonExclusive}, and a folio is {@code cached} if it is in the
+ * swap cache. Between copy and map a {@code Copying} records the fault, with the old page {@code from} and its copy
+ * {@code to}. The static helpers also serve <em>unshare</em> faults, which want a private page but do not write.
  */
 public final class Cow {
     private Cow() {}
@@ -76,6 +81,7 @@ public final class Cow {
             }
             Pfn from = m.mm(mm).presentAt(va).page();
             Vma vma = m.mm(mm).vmas().at(va);
+            // Linux never copies an exclusive page: it reuses it.
             return m.page(from).exclusive() ? EXCLUSIVE : copyGuard(m, from, page, busy, vma);
         }
 
@@ -133,7 +139,7 @@ public final class Cow {
         if (m.mm(mm).pmdMapped(va)) {
             return PMD_MAPPED;
         }
-        return entry.prot() == Prot.RO ? null : NOT_ACCESSIBLE;
+        return entry.prot() == Prot.RO ? null : NOT_ACCESSIBLE; // only a read-only PTE takes this fault
     }
 
     /**
@@ -156,6 +162,7 @@ public final class Cow {
      * Preconditions of a copy: the page is shared or has a transient reference, and the frame {@code to} is available.
      */
     static @Nullable Rejection copyGuard(Machine m, Pfn from, @Nullable Pfn to, boolean busy, Vma vma) {
+        // With a single owner and no transient reference (busy), Linux would reuse the page instead.
         return !busy && hasSingleOwner(m, from) ? EXCLUSIVE : Guards.canAllocate(m, to, vma.mte());
     }
 

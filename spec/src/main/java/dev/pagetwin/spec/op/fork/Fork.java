@@ -54,11 +54,13 @@ public record Fork(MmId mm, MmId child) implements Op {
     public Outcome step(Machine m) {
         Mm parent = m.mm(mm);
         List<Va> vas = m.bounds().vaIds();
+        // inChild() is the VMA as the child inherits it, or null if it has MADV_DONTFORK.
         Mm childMm = Mm.empty(vas).withVmas(IdMap.of(vas, va -> {
             Vma vma = parent.vmas().get(va);
             return vma == null ? null : vma.inChild();
         }));
-        // The ghost is the content that a process must read. The child's is zero until its PTE is copied.
+        // The ghost is the model's record of the content that a process must read at each private address. The child
+        // expects zeroes at first. CopyPte copies the parent's ghost together with each PTE.
         for (Va va : parent.ghost().keys()) {
             if (childMm.vmas().has(va)) {
                 childMm = childMm.withGhost(childMm.ghost().with(va, m.zeroContent()));
@@ -99,6 +101,7 @@ public record Fork(MmId mm, MmId child) implements Op {
     /** Advances the call to the next PTE to copy, from address {@code from} on, or ends it if there is none. */
     private static Machine proceed(Machine m, MmId mm, MmId child, int from) {
         for (Va va : m.mm(mm).ptes().keys()) {
+            // copied() says whether fork copies the PTEs of this VMA at all.
             if (va.index() >= from && m.mm(mm).vmas().at(va).copied()) {
                 return m.withCall(mm, new Forking(child, va));
             }
@@ -128,7 +131,8 @@ public record Fork(MmId mm, MmId child) implements Op {
             if (dup.injects() && m.mm(mm).swap(call.next()) == null) {
                 return CANNOT_FAIL;
             }
-            // A pinned page must stay exclusive, so it cannot be shared. The operation ForkCopy copies it.
+            // staysExclusive means that the page is exclusive and pinned, so fork cannot share it. The operation
+            // ForkCopy must give the child a copy instead.
             Pte.Present entry = m.mm(mm).present(call.next());
             boolean isPmdMapped = m.mm(mm).pmdMapped(call.next());
             return !isPmdMapped && entry != null && Mapping.staysExclusive(m, entry.page()) ? PINNED : null;
@@ -156,6 +160,7 @@ public record Fork(MmId mm, MmId child) implements Op {
             for (Va page : pages) {
                 out = copyExpectedContent(copyToChild(out, call.child(), page), mm, call.child(), page);
             }
+            // A Leaf marks a range of PTEs as one PMD mapping. The child needs that mark too.
             Leaf leaf = m.mm(mm).leaves().get(va);
             if (leaf != null) {
                 out = out.withMm(call.child(), out.mm(call.child()).withLeaf(va, leaf));

@@ -22,9 +22,10 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * KSM merges identical pages ({@code try_to_merge_one_page}) in every private VMA, as with {@code PR_SET_MEMORY_MERGE}.
- * A tagged page never compares equal ({@code memcmp_pages}). The stable and unstable trees are not modelled: the
- * candidates are arguments. Unmerging is ordinary COW.
+ * The steps of kernel same-page merging ({@code try_to_merge_one_page}): protect two pages, and then merge them. KSM
+ * may do so in every private VMA, as with {@code PR_SET_MEMORY_MERGE}. A page with memory tags is never merged, because
+ * {@code memcmp_pages} reports it as different. KSM's search for equal pages is not modelled: the pages are arguments
+ * of the step. A later write to a merged page is an ordinary copy-on-write fault.
  *
  * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
  * reject it. {@code step} returns the result and the next state.
@@ -56,11 +57,12 @@ public final class Ksm {
             Pte.Present entry = m.mm(mm).presentAt(va);
             Pfn page = entry.page();
             Folio folio = m.folio(page);
-            int expectedReferences = m.mappings(page) + (folio.cached() ? 1 : 0);
+            int expectedReferences = m.mappings(page) + (folio.cached() ? 1 : 0); // its PTEs and the swap cache
             if (busy || m.references(page) > expectedReferences) {
                 return Outcome.failed(Errno.EBUSY, m);
             }
             Pte.Present readOnly = entry.withProt(entry.prot().min(Prot.RO)).withDirty(false);
+            // merged() marks the folio as a KSM page, although no other PTE has been merged into it yet.
             return Outcome.ok(m.withFolio(page, folio.withDirty(true).merged())
                     .withExclusive(page, false)
                     .withPte(mm, va, readOnly));
@@ -90,6 +92,7 @@ public final class Ksm {
             if (m.mappings(page) == 0) {
                 return NOT_MAPPED;
             }
+            // The page belongs to the shmem file.
             if (m.file().holds(page)) {
                 return FILE_BACKED;
             }

@@ -34,8 +34,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * cache to the swap cache, where {@link Reclaim} takes over. A page that was never written may be dropped instead.
  *
  * <p>In each step, {@code guard} returns null if it can be taken in state {@code m}, and {@code step} returns the
- * result and the next state. A <em>design</em> is the mechanism that saves the tags, and {@code tagalloc} injects
- * failures into its allocations.
+ * result and the next state. States are immutable, and {@code m.file()} is the model's one shmem file. A
+ * <em>design</em> is the mechanism that saves the memory tags. The argument {@code tagalloc} makes its allocations fail
+ * on purpose.
  */
 public final class Pageout {
     private Pageout() {}
@@ -79,6 +80,7 @@ public final class Pageout {
         public Outcome step(Machine m) {
             Pte.Present entry = m.mm(mm).presentAt(va);
             Folio folio = m.folio(entry.page());
+            // The PTE's dirty bit passes to the folio.
             return Outcome.ok(m.withFolio(entry.page(), folio.withDirty(folio.dirty() || entry.dirty()))
                     .withMm(mm, m.mm(mm).withoutPte(va)));
         }
@@ -127,10 +129,12 @@ public final class Pageout {
             if (tagalloc.failsAmong(/* allocations= */ 1)) {
                 return Outcome.failed(Errno.ENOMEM, Folios.unlock(m, page));
             }
+            // The page enters the swap cache, dirty because the slot has no data yet. Its lock passes to Reclaim.
             Folio folio = m.folio(page).withSlot(slot).withDirty(true).withLock(FolioLock.RECLAIM);
             Machine out = m.withFolio(page, folio)
                     .withSlot(slot, Slot.ALLOCATED)
                     .withFile(m.file().with(off, new FileEntry.Swapped(slot)));
+            // This saves nothing if the page has no tags, or if the kernel is configured to save them at writeback.
             return Outcome.ok(Folios.saveTags(out, SaveAt.UNMAP, page, slot));
         }
     }
@@ -156,7 +160,7 @@ public final class Pageout {
             if (m.references(page) > m.kept(page)) {
                 return Outcome.failed(Errno.EBUSY, Folios.unlock(m, page));
             }
-            Offset off = Guards.guaranteed(m.file().offsetOf(page));
+            Offset off = Guards.guaranteed(m.file().offsetOf(page)); // a page under pageout is in the file
             return Outcome.ok(
                     Release.put(Folios.unlock(m, page).withFile(m.file().without(off)), page));
         }

@@ -50,13 +50,16 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
         Mm space = afterSplit.mm(mm);
         for (int i = 0; i < len; i++) {
             Va page = Va.of(va.index() + i);
-            boolean tagged = mte || space.vmas().at(page).mte();
+            boolean tagged = mte || space.vmas().at(page).mte(); // mprotect cannot clear VM_MTE
             space = space.withVmas(space.vmas().with(page, space.vmas().at(page).protectedAs(prot, tagged)));
         }
         return Outcome.ok(advance(afterSplit.withMm(mm, space), mm, va.index(), Guards.last(va, len)));
     }
 
-    /** Advances to the next populated PTE that is not a swap entry, or ends the call. */
+    /**
+     * Records the first PTE from {@code from} to {@code last} that is neither empty nor a swap entry as the next to
+     * change. Ends the call if there is none. A swap entry has no protection: swap-in takes that from the VMA.
+     */
     private static Machine advance(Machine m, MmId mm, int from, Va last) {
         for (int i = from; i <= last.index(); i++) {
             Pte pte = m.mm(mm).ptes().get(Va.of(i));
@@ -71,6 +74,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
     public static Pte.Present withVmaAttributes(Machine m, Pte.Present entry, Vma vma) {
         // A private page that is not exclusive stays read-only, so that a write faults and can copy it.
         Prot maxProt = m.page(entry.page()).exclusive() ? Prot.RW : Prot.RO;
+        // pteProt is the VMA's protection, limited to maxProt if the VMA is private.
         return new Pte.Present(entry.page(), vma.pteProt(maxProt), vma.mte(), entry.dirty(), entry.age());
     }
 
@@ -107,9 +111,10 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
             if (target == null) {
                 return NOT_PRESENT;
             }
-            if (m.mm(mm).pmdMapped(call.next())) {
+            if (m.mm(mm).pmdMapped(call.next())) { // ChangePte initialises the tags of a PMD mapping itself
                 return PMD_MAPPED;
             }
+            // This step has run already (clearing), or the new PTE exposes no uninitialised tags.
             if (call.clearing() || !TagStorageUse.needsTagInit(m, target)) {
                 return TAGS_VALID;
             }
@@ -120,6 +125,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
         public Outcome step(Machine m) {
             Protecting call = m.call(mm, Protecting.class);
             Pfn page = m.mm(mm).presentAt(call.next()).page();
+            // TagState.LOCKED is PG_mte_lock without PG_mte_tagged. ChangePte makes the tags valid.
             return Outcome.ok(m.withPage(page, m.page(page).withoutTags(TagState.LOCKED))
                     .withCall(mm, new Protecting(call.next(), call.last(), /* clearing= */ true)));
         }
@@ -161,7 +167,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
         @Override
         public Outcome step(Machine m) {
             Protecting call = m.call(mm, Protecting.class);
-            List<Va> pages = m.mm(mm).pagesAt(call.next());
+            List<Va> pages = m.mm(mm).pagesAt(call.next()); // one page, or all pages of a PMD mapping
             Machine out = m;
             for (Va va : pages) {
                 Pte.Present target = newPte(m, mm, va);
@@ -175,6 +181,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
             Pte pte = m.mm(mm).ptes().get(va);
             Vma vma = m.mm(mm).vmas().at(va);
             if (pte instanceof Pte.Migration migrating) {
+                // Both forms are read-only. shared() is not exclusive either, as a shmem page never is.
                 return m.withPte(mm, va, vma.shared() ? migrating.shared() : migrating.readOnly());
             }
             return pte instanceof Pte.Zero
