@@ -19,13 +19,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code mte_sync_tags} are optional: if the files lack them, the Java versions run. If a C hook takes only one page,
  * this class calls it for each page of a large folio. The loop is recorded as a {@link Substitution}: work that
  * pagetwin did in place of the C code, which the report mentions.
+ *
+ * <p>An <em>arch hook</em> is an architecture's function that the core mm code calls, such as
+ * {@code arch_prepare_to_swap}. The superclass has the Java versions of the hooks, and {@code env()} gives access to
+ * the model's pages and swap slots.
  */
 class StoreInC extends Mte {
     private final SourceCompiler compiler;
 
     /**
-     * Whether one call saves a whole folio. Core mm calls {@code arch_prepare_to_swap} once for each folio, even in
-     * kernels where that hook takes a page.
+     * Whether one call of the C code saves a whole folio. This is always assumed if the files define
+     * {@code arch_prepare_to_swap}, because core mm calls that hook once per folio, even where it takes a page.
      */
     private final boolean savesFolios;
 
@@ -35,12 +39,13 @@ class StoreInC extends Mte {
     /** The sandbox with the C code. It is created on first use, when the model's size is known. */
     private @MonotonicNonNull TagCalls calls;
 
-    /** Cache of each slot's saved tags, valid until the next call that may change them. */
+    /** Caches each slot's saved tags until the next call that may change them. A null element means no saved tags. */
     private byte[] @Nullable [] savedTagsCache = new byte[0][];
 
     /** Whether each slot's element of {@link #savedTagsCache} is valid. */
     private boolean[] isCached = new boolean[0];
 
+    /** Whether leaked memory or tags fail a run. See {@link #ignoringLeaks}. */
     private boolean reportsLeaks = true;
 
     StoreInC(SourceCompiler compiler) {
@@ -57,7 +62,7 @@ class StoreInC extends Mte {
                 || compiler.functions().keySet().stream().anyMatch(Shim::isSwapHook);
     }
 
-    /** The C functions, for read-only calls. Use {@link #callsThatModify} for calls that may modify saved tags. */
+    /** The bridge to the C functions. Use {@link #callsThatModify} instead for a call that may change saved tags. */
     final TagCalls calls() {
         TagCalls tagCalls = calls;
         if (tagCalls == null) {
@@ -72,6 +77,7 @@ class StoreInC extends Mte {
         return tagCalls;
     }
 
+    /** Like {@link #calls()}, but first invalidates the cache of saved tags. */
     private TagCalls callsThatModify() {
         TagCalls tagCalls = calls();
         invalidateCaches();
@@ -156,7 +162,7 @@ class StoreInC extends Mte {
 
     // ---- state inspection
 
-    /** The slot's saved tags, or null. */
+    /** The slot's saved tags, packed two to a byte. Null if the C code has none for the slot. */
     final byte @Nullable [] savedTags(@SlotNo int slot) {
         TagCalls tagCalls = calls();
         if (!isCached[slot]) {

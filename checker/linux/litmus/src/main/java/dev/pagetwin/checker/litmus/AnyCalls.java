@@ -38,8 +38,9 @@ public final class AnyCalls {
             CallType.GUEST_REFUSAL);
 
     /**
-     * The forms of some types of call. A type is listed if a non-default argument makes the kernel take a different
-     * path. All other types have just one form, with the default arguments.
+     * The forms for the types of call that need other than their default arguments, usually because an argument makes
+     * the kernel take a different path. The text lists the forms, separated by semicolons and line ends. Every other
+     * type has one form, with the default arguments.
      */
     private static final Map<CallType, List<Call>> FORMS =
             Stream.of("""
@@ -71,6 +72,7 @@ public final class AnyCalls {
                 continue;
             }
             for (Call form : formsOf(type)) {
+                // Call.with() ignores an argument that the type of call does not take.
                 Call call = form.with(Arg.DATA, data)
                         .with(Arg.TAG, tag)
                         .with(Arg.SWAP, written.setup().get(Arg.SWAP));
@@ -120,7 +122,7 @@ public final class AnyCalls {
     List<Call> definedIn(Memory memory) {
         Set<Call> calls = new LinkedHashSet<>();
         Set<Range> ranges = candidateRanges(memory);
-        // The child for a fork. Call.with() ignores an argument that the type of call does not take.
+        // The number of a process that does not exist yet, as the child of a fork.
         int unusedProcess = IntStream.range(1, Memory.PROCESSES)
                 .filter(mm -> !memory.alive(mm))
                 .findFirst()
@@ -131,6 +133,7 @@ public final class AnyCalls {
                 if (call.type().takes(Arg.TO)) {
                     destinations(memory, call).forEach(to -> calls.add(call.with(Arg.TO, to)));
                 } else if (isOnFile(call.type())) {
+                    // Aim a call on the file at the offset that the range maps.
                     calls.add(call.with(
                             Arg.OFF, memory.vma(range.mm(), range.va()).offset()));
                 } else {
@@ -160,7 +163,7 @@ public final class AnyCalls {
         return ranges;
     }
 
-    /** The longest stretches of mapped pages, of all processes. */
+    /** Each maximal stretch of consecutive mapped pages, in every process. */
     private static List<Range> mappedRanges(Memory memory) {
         List<Range> ranges = new ArrayList<>();
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
@@ -198,8 +201,10 @@ public final class AnyCalls {
      * folio, and the lowest address that changes it. An mremap goes only to a hole.
      */
     private static Collection<Integer> destinations(Memory memory, Call call) {
+        // The first destination that keeps the alignment (key true), and the first that changes it (key false).
         Map<Boolean, Integer> byAlignment = new LinkedHashMap<>();
         for (int to = 0; to + call.len() <= memory.pages(); to++) {
+            // For a single page the alignment does not matter, so one destination is enough.
             boolean aligned = call.len() == 1 || (to - call.va()) % folioPages(memory.setup()) == 0;
             if (!byAlignment.containsKey(aligned) && canMove(memory, call, to)) {
                 byAlignment.put(aligned, to);
@@ -208,6 +213,10 @@ public final class AnyCalls {
         return byAlignment.values();
     }
 
+    /**
+     * Whether the call may move its pages to {@code to}. An mremap needs a hole there, and any other call must be
+     * defined.
+     */
     private static boolean canMove(Memory memory, Call call, int to) {
         if (call.type() != CallType.MREMAP) {
             return memory.defines(call.with(Arg.TO, to));

@@ -45,10 +45,10 @@ final class AnyExpander {
     /**
      * The beginning of a program that is being built.
      *
-     * @param memory the predicted VMAs after the calls
+     * @param memory the predicted state after the calls
      * @param calls all calls so far
      * @param chosen the calls among them that {@code any} has added
-     * @param starts for each line so far, the number of calls before it
+     * @param starts for each line of the file so far, the index in {@code calls} at which that line's calls begin
      */
     private record Prefix(Memory memory, List<Call> calls, List<Call> chosen, List<Integer> starts) {
         /** Returns this prefix with the start of another line recorded. */
@@ -76,7 +76,7 @@ final class AnyExpander {
     private final Litmus.Case written;
 
     private final Map<Integer, AnyLine> anyLines;
-    /** This case's share of {@link #MAX_CASES}. */
+    /** The most cases that this expander may produce. {@link #MAX_CASES} is divided equally among the expanders. */
     private final int maxCases;
 
     private final AnyCalls candidates;
@@ -90,8 +90,9 @@ final class AnyExpander {
     }
 
     /**
-     * Expands cases, with the shortest choices first. {@code anyLines} are keyed by their index among the calls.
+     * Expands each written case into its cases with chosen calls. The result is sorted by the number of chosen calls.
      *
+     * @param anyLines the {@code any} lines, by their index among the lines that have a call
      * @throws BadInput if there are too many choices
      */
     static List<Litmus.Case> expand(List<Litmus.Case> written, Map<Integer, AnyLine> anyLines) {
@@ -124,10 +125,12 @@ final class AnyExpander {
             // state.
             Call withError = prefix.memory.unchecked() ? call : Errors.expecting(prefix.memory, call);
             Prefix longer = prefix.then(withError, /* isChosen= */ false);
+            // A written call that is no longer defined is dropped.
             if (longer != null) {
                 prefix = longer;
             }
         }
+        // Record one more start, which marks the end of the last line.
         addCase(prefix.atNextLine());
     }
 
@@ -137,6 +140,7 @@ final class AnyExpander {
      * @param word the {@code any} line, for an error message
      */
     private void addChoices(Prefix prefix, LitmusWord word, int maxCalls) {
+        // The first choice is to add no further call.
         addLines(prefix);
         if (maxCalls == 0) {
             return;
@@ -171,6 +175,7 @@ final class AnyExpander {
             int racingLines = written.program().calls().get(line).get(Arg.RACE);
             if (racingLines > 0) {
                 int racingCalls = complete.callsOf(line + 1, line + racingLines);
+                // The first thread's call was dropped, or the second thread has no call or too many.
                 if (!kept || racingCalls == 0 || racingCalls > Arg.RACE.max()) {
                     return;
                 }
@@ -181,8 +186,8 @@ final class AnyExpander {
         // moved the pages.
         calls.addAll(AnyCalls.onAllPages(complete.memory, Call.of(CallType.READ)));
         Program program = new Program(written.program().setup(), calls);
-        // Drop a race whose result the specification cannot predict. It would run without checks, which the user has
-        // not asked for.
+        // A program without a race is always added. A program with a race is left out if the specification cannot
+        // predict the race. It would have to run unchecked, which the user has not asked for.
         if (!program.uses(Arg.RACE) || isAsDefinedAsWritten(program)) {
             AnyChoice choice = new AnyChoice(complete.chosen, List.copyOf(places));
             cases.add(new Litmus.Case(
@@ -198,6 +203,8 @@ final class AnyExpander {
 
     /** Whether the program can run, and needs {@code unchecked=yes} only if the written program does too. */
     private boolean isAsDefinedAsWritten(Program program) {
+        // runnable() returns the program itself if it can run with all checks. It returns a changed program if it can
+        // only run unchecked, and null if it cannot run at all.
         Program runnable = Variant.runnable(program);
         if (runnable == null) {
             return false;
@@ -206,7 +213,7 @@ final class AnyExpander {
         return isFullyDefined || hasUndefinedWrittenCalls();
     }
 
-    /** {@code defined()} drops the undefined calls of a program, so it changes the program only if there are some. */
+    /** Whether the test's file has undefined calls. {@code defined()} drops the undefined calls of a program. */
     private boolean hasUndefinedWrittenCalls() {
         return !written.program().defined().equals(written.program());
     }

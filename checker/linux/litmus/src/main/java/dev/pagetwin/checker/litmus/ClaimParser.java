@@ -22,6 +22,11 @@ import java.util.stream.Stream;
  * <p>A term that could never match would make a {@code forbid} pass silently. So the parser checks that each call has
  * the fact that a term names, and that the fact can have the value.
  *
+ * <p>A <em>case</em> is the test's program for one value of each variable. A <em>measure</em> is a fact that is
+ * counted, such as a call's {@code faults}. {@code cont} and {@code pmd} are symbolic sizes.
+ * {@code word.expect(condition, text)} throws "expected ..." at a word unless the condition holds, and
+ * {@code word.parse(action)} reports an error of the action at that word.
+ *
  * @param variables the values of each variable
  * @param labels the name of each call
  * @param anyLines the indexes of the calls that are {@code any}
@@ -51,7 +56,7 @@ record ClaimParser(
                 addLimit(word, limits);
             }
         }
-        // word.expect(condition, text) throws "expected <text>" at a word. Here, that word is the end of the line.
+        // A claim needs at least one term. The error is reported at the end of the line.
         LitmusWord.at(words, words.size()).expect(!termWords.isEmpty(), "CALL:FACT such as 5:tag=1");
 
         List<Litmus.Case> covered =
@@ -102,6 +107,7 @@ record ClaimParser(
                 "=, since " + fact.name() + " is no number");
         // A bare fact, such as 5:cont, means 5:cont=yes.
         String operand = Objects.requireNonNullElse(parts.group("values"), Answer.YES);
+        // The right side is another fact, as in 5:tag=3:tag, and not a list of values.
         if (operand.contains(":")) {
             return new Claim.Term(fact, negated, relation, /* values= */ Map.of(), comparedFact(word, fact, operand, covered));
         }
@@ -146,6 +152,7 @@ record ClaimParser(
         String[] sides = text.split(":", 2);
         Fact right = parseFact(word, sides[0], sides[1], covered);
         word.expect(left.type() == right.type(), "two facts of one kind");
+        // Other facts have one value for each page, so both calls must give the same number of values.
         boolean perPage = left.type() != Fact.Type.MEASURE && left.type() != Fact.Type.RESULT;
         for (Litmus.Case testCase : covered) {
             Call first = testCase.program().calls().get(left.call());
@@ -170,6 +177,7 @@ record ClaimParser(
     /** Throws {@link BadInput} unless the call shows the fact in this program. */
     private static void checkShown(LitmusWord word, Fact fact, Program program) {
         Call call = program.calls().get(fact.call());
+        // The facts that this call reports. A call that gets SIGKILL reports none.
         List<String> shown = Answer.names(call);
         word.expect(!shown.isEmpty(), "a call that is not killed");
         CallMeasure measure = CallMeasure.named(fact.name());
@@ -183,6 +191,7 @@ record ClaimParser(
                         + CallMeasure.NAMES);
         // Some calls are retried after an injected allocation failure, and then have no single result to check.
         if (fact.type() == Fact.Type.RESULT && Variant.repeats(program, call)) {
+            // If unchecked=yes would prevent the repetition, say so in the message.
             String onKernels =
                     Variant.repeats(program.unchecked(), call) ? "" : " (on a kernel, not with setup unchecked=yes)";
             throw word.unexpected("a fact of a later call: " + call.type().text()

@@ -22,6 +22,11 @@ import java.util.stream.Collectors;
  *       checks that they fit the cases.
  *   <li>{@link AnyExpander} expands the {@code any} lines.
  * </ol>
+ *
+ * <p>A line {@code for NAME in VALUES} declares a variable. A line {@code any N} stands for up to N arbitrary calls. A
+ * {@code show} line names <em>facts</em> to print, such as the tag that a call reads. A {@link LitmusWord} is a piece
+ * of text that knows its position: {@code word.expect(condition, text)} throws "expected ..." there unless the
+ * condition holds.
  */
 final class LitmusParser {
     /**
@@ -36,13 +41,17 @@ final class LitmusParser {
     private record ClaimLine(Claim.Kind kind, List<LitmusWord> words) {}
 
     private final String name;
+    /** Computes symbolic sizes, such as {@code 2*cont}, for one page size. */
     private final Sizes sizes;
     private final Map<String, List<String>> variables = new LinkedHashMap<>();
+    /** The name of each variable in its {@code for} line, for the error about an unused variable. */
     private final List<LitmusWord> variableWords = new ArrayList<>();
+    /** The name of each call: its label, or else its number. */
     private final List<String> labels = new ArrayList<>();
     private final List<List<LitmusWord>> calls = new ArrayList<>();
     private final List<ClaimLine> claimLines = new ArrayList<>();
     private final List<LitmusWord> shownWords = new ArrayList<>();
+    /** The {@code any} lines, by their index in {@link #calls}. */
     private final Map<Integer, AnyExpander.AnyLine> anyLines = new HashMap<>();
     private List<LitmusWord> setup = List.of();
 
@@ -62,7 +71,7 @@ final class LitmusParser {
                 addLine(words);
             }
         }
-        // A test needs at least one real call. word.expect(condition, text) throws "expected <text>" at the word.
+        // A test needs at least one call that is not "any". The error is reported at the end of the file.
         new LitmusWord(name, lines.size() + 1, 1, "the end of the file")
                 .expect(calls.size() > anyLines.size(), "a call such as mmap");
 
@@ -73,10 +82,12 @@ final class LitmusParser {
                 .toList();
         List<String> callTexts = new ArrayList<>();
         calls.forEach(call -> callTexts.add(LitmusWord.join(call).text()));
+        // Show an "any" line as it was written, and not as its placeholder call.
         anyLines.forEach((index, line) -> callTexts.set(index, line.word().text()));
         List<Fact> shown = shownWords.stream()
                 .flatMap(word -> claimParser.parseShow(word).stream())
                 .toList();
+        // Tell each case which facts it must report: the facts of show lines, and the facts that its claims mention.
         List<Litmus.Case> casesWithFacts = cases.stream()
                 .map(testCase ->
                         testCase.withFacts(NamedFacts.of(testCase.program(), shown, claimedFacts(testCase, claims))))
@@ -112,6 +123,7 @@ final class LitmusParser {
 
     private void addLine(List<LitmusWord> words) {
         LitmusWord first = words.get(0);
+        // Null unless the line starts with require, forbid, exists or assume.
         Claim.Kind claim = Claim.Kind.named(first.text());
         if (claim != null) {
             claimLines.add(new ClaimLine(claim, words));
@@ -169,10 +181,12 @@ final class LitmusParser {
         LitmusWord in = LitmusWord.at(words, 2);
         in.expect(in.text().equals("in"), "in");
 
+        // If the values are missing, at() gives the end of the line, where the error is then reported.
         LitmusWord valueList = words.size() > FOR_VALUES
                 ? LitmusWord.join(words.subList(FOR_VALUES, words.size()))
                 : LitmusWord.at(words, FOR_VALUES);
         String compactList = valueList.text().replace(", ", ",");
+        // Turn symbolic sizes into numbers, and ranges such as 1..4 into their values.
         List<String> expanded = valueList.parse(() -> Ranges.expand(sizes.withNumericRanges(compactList)));
         List<String> values = expanded.stream().distinct().toList();
         valueList.expect(

@@ -25,6 +25,10 @@ import java.util.stream.Stream;
  * Makes the lists that {@code pagetwin linux list} prints, except for the start states ({@link StateList}). Each list
  * is a {@link Catalog}, which holds its entries twice: as lines of text, and as JSON. The components of the records
  * named {@code ...Json} are the JSON keys.
+ *
+ * <p>{@code Catalog.of(items, toLines, toJson)} builds both forms from one list. A <em>property</em> is a condition
+ * that pagetwin checks, and a <em>target</em> is what it tests: a design, C files, or a whole kernel. A {@link RuleRow}
+ * describes one rule for page tables, and a {@link Promise} one guarantee of Linux's MTE ABI.
  */
 final class LinuxLists {
     private LinuxLists() {}
@@ -54,7 +58,10 @@ final class LinuxLists {
                     .toList();
         }
 
-        /** A property that needs a view of the kernel's internals can only be checked on a build from a tree. */
+        /**
+         * The options that select a kernel which is checked for this property. {@code basis()} says what the check
+         * needs. A check that looks into the kernel's internals needs a kernel that pagetwin builds from a tree.
+         */
         private List<String> kernelTargets() {
             return switch (property.onKernels().basis()) {
                 case ANY_KERNEL -> List.of("--kernel", "--tree");
@@ -63,6 +70,7 @@ final class LinuxLists {
             };
         }
 
+        /** A phrase that says how real kernels are checked for the property, or why they are not. */
         private String onKernels() {
             return (kernelTargets().isEmpty() ? "not on kernels: " : "on kernels ")
                     + property.onKernels().text();
@@ -79,6 +87,7 @@ final class LinuxLists {
         }
         for (RuleRow rule : RuleRow.ALL) {
             Catalog.Property property = new Catalog.Property(rule.name(), "monitor", rule.sentence(), rule.onKernels());
+            // A rule that is also a property of the model is listed already.
             byName.putIfAbsent(rule.name(), new CheckedProperty(property, /* modelled= */ false));
         }
         return Catalog.of(List.copyOf(byName.values()), CheckedProperty::lines, CheckedProperty::json);
@@ -96,42 +105,41 @@ final class LinuxLists {
         if (rows.isEmpty()) {
             throw new BadInput("list calls: found '" + word + "', expected a part of a call's name");
         }
-        Catalog calls = Catalog.of(rows, LinuxLists::text, CallJson::of);
+        Catalog calls = Catalog.of(rows, LinuxLists::callLines, CallJson::of);
         calls.lines().add("every call but setup also takes");
-        Arg.COMMON.forEach(arg -> calls.lines().addAll(Wrap.words("  ", text(arg))));
+        Arg.COMMON.forEach(arg -> calls.lines().addAll(Wrap.words("  ", argumentLine(arg))));
         return calls;
     }
 
-    private static String text(Arg arg) {
+    /** An argument with its values and its meaning, such as {@code mte=no|yes: PROT_MTE}. */
+    private static String argumentLine(Arg arg) {
         return arg.text() + "=" + values(arg) + ": " + arg.meaning();
     }
 
-    private static List<String> text(CallRow row) {
+    private static List<String> callLines(CallRow row) {
         CallType type = row.type();
         List<String> parts = new ArrayList<>();
         parts.add(type.text() + (row.manPage().isEmpty() ? "" : ", see " + row.manPage()));
         parts.add(row.meaning() + (type.invisible() ? " (no visible effect)" : ""));
-        type.args().stream().filter(arg -> !Arg.COMMON.contains(arg)).forEach(arg -> parts.add(text(arg)));
+        type.args().stream().filter(arg -> !Arg.COMMON.contains(arg)).forEach(arg -> parts.add(argumentLine(arg)));
         return parts;
     }
 
-    /**
-     * What Linux promises about memory tags in its MTE ABI, and how far each promise is checked. The rules for page
-     * tables follow.
-     */
+    /** The promises of Linux's MTE ABI, each with how far it is checked, and after them the rules for page tables. */
     static Catalog promises() {
         Catalog rules = Catalog.of(
                 RuleRow.ALL,
                 rule -> List.of(String.format("%-35s %s", rule.name(), rule.bug()), rule.sentence(), rule.inModel()),
                 RuleJson::of);
-        Catalog abi = Catalog.of(Promise.ALL, LinuxLists::text, PromiseJson::of);
+        Catalog abi = Catalog.of(Promise.ALL, LinuxLists::promiseLines, PromiseJson::of);
         List<Object> json = new ArrayList<>(abi.json());
         json.addAll(rules.json());
         return new Catalog(
                 Stream.concat(abi.lines().stream(), rules.lines().stream()).toList(), json);
     }
 
-    private static List<String> text(Promise promise) {
+    private static List<String> promiseLines(Promise promise) {
+        // rule() names the rule that checks the promise, and is empty if there is none.
         String check =
                 promise.rule().isEmpty() ? "NOT CHECKED" : String.format("%-18s %s", promise.rule(), promise.bug());
         List<String> parts = new ArrayList<>();
@@ -145,7 +153,7 @@ final class LinuxLists {
     }
 
     /**
-     * The stock kernels that have been downloaded.
+     * The ready-made ("stock") kernels that have been downloaded.
      *
      * @throws BadInput if the cache cannot be read
      */

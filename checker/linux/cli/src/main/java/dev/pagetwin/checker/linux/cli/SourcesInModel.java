@@ -54,6 +54,7 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         List<String> affected = new ArrayList<>();
         for (KernelSource source : KernelSource.values()) {
             boolean changesHeader = source.headers().stream().anyMatch(changed::contains);
+            // A file is affected if the series changes it, or changes one of its headers and the tree has the file.
             if (changed.contains(source.path()) || (changesHeader && Files.exists(tree.resolve(source.path())))) {
                 affected.add(source.path());
             }
@@ -107,7 +108,8 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         for (String name : names) {
             Path copy = baseDirectory.resolve(name);
             Files.createDirectories(copy.resolveSibling("."));
-            // The entry is null if the unpatched file is the same as in the user's tree.
+            // series.base() holds the unpatched text of each file in which the user's tree differs from the unpatched
+            // kernel. So the entry is null if the tree's own file can be copied.
             Overlay.Entry entry = series.base().files().get(name);
             if (entry == null && Files.exists(tree.resolve(name))) {
                 Files.copy(tree.resolve(name), copy);
@@ -122,6 +124,7 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
             }
         }
         List<Path> files = source.files().stream().map(baseDirectory::resolve).toList();
+        // The lambda stands for applying the patch. The patched texts are known already, so it just returns them.
         return SourceDesign.of(new SourceDesign.Request(files, baseDirectory, unused -> patched));
     }
 
@@ -131,6 +134,7 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
      */
     private static List<String> changedStubs(KernelSource source, Series series, Path baseDirectory) {
         Path file = baseDirectory.resolve(source.path());
+        // The text of the file before and after the series, to search for #include lines.
         String code = (Files.exists(file) ? Directories.text(file) : "")
                 + series.changes().stream()
                         .filter(change -> change.path().equals(source.path()))
@@ -138,6 +142,7 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
                         .collect(Collectors.joining());
         // For arch/arm64/mm/contpte.c, this is arch/arm64/include/.
         String archHeaders = source.path().replaceFirst("^(arch/\\w+/).*", "$1include/");
+        // source.headers() are compiled as they are. Every other header is replaced by a stub.
         return series.changes().stream()
                 .map(Series.FileChange::path)
                 .filter(path -> !source.headers().contains(path))
@@ -165,6 +170,7 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
      */
     private String replayOptions(KernelSource source, Path tree, Series series) {
         String options = " --source " + String.join(",", source.files()) + KernelOptions.shellOption("--tree", tree);
+        // base() and patched() list the files in which the tree differs from the unpatched and the patched kernel.
         boolean treeIsBeforeSeries = series.base().files().isEmpty();
         if (treeIsBeforeSeries) {
             return options + KernelOptions.shellOption("--patch", patch);
@@ -180,6 +186,7 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         String name = file + " in the model";
         SourceVerdict verdict = new SourceVerdict(design, Compare.REFINEMENT, context, name + ": ");
         RunResult result = verdict.check(RandomCheck.Settings.DEFAULT);
+        // Each result gets the file's name, and keeps its signature.
         List<TestResult> tests = result.tests().stream()
                 .map(test -> test.withName(name).withSignature(test.signature(), name + ": " + test.message()))
                 .toList();

@@ -219,8 +219,8 @@ public final class LitmusDesigns {
     }
 
     private TestResult shrinkAndWrite(Judged subject, DesignFailure failure) {
-        // A total of 0 means that the amount of work is not known.
-        context.progress().at("shrinking a failure of " + subject.heading, /* done= */ 0, /* total= */ 0);
+        // A max of 0 means that the amount of work is not known.
+        context.progress().at("shrinking a failure of " + subject.heading, /* steps= */ 0, /* max= */ 0);
         Counterexample counterexample = failure.shrunk(subject.design, subject.compare, context.stop());
         // failure.origin() says in which test and case the failure occurred.
         return writer.write(counterexample, subject.design, Wrap.words("", failure.origin()));

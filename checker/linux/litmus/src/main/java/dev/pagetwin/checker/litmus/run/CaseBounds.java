@@ -21,14 +21,17 @@ import java.util.Set;
  * Chooses the size of the model's machine ({@link Bounds}) for the program of a litmus test: how many processes,
  * addresses, page frames and swap slots it has. Each step costs more on a larger machine, so the machine gets little
  * more than the program can use.
+ *
+ * <p>A <em>design</em> is the implementation under test. Some designs manage <em>tag storage</em>: page frames that
+ * hold the tags of other frames, and can hold data while they are not needed for tags.
  */
 final class CaseBounds {
     /** {@code CONT_PTES} with 4K pages. */
     private static final int CONT_PTES = 16;
 
     /**
-     * The data pages whose tags fit into one page of tag storage, for designs that manage such storage. With the
-     * hardware's ratio, one page would hold the tags of a whole small test.
+     * How many data pages have their tags in one page of tag storage. The hardware's ratio is much higher. With it, one
+     * page would hold the tags of a whole small test, and the test would show little.
      */
     private static final int STORAGE_RATIO = 2;
 
@@ -67,15 +70,18 @@ final class CaseBounds {
                 }
                 switch (call.type()) {
                     case MMAP, FALLOCATE -> mappedPages += call.len();
+                    // With dontunmap the source stays mapped, so the whole length is new. Otherwise only the growth is.
                     case MREMAP -> mappedPages += call.has(Arg.DONTUNMAP) ? call.len() : call.get(Arg.GROW);
                     case SOFT_OFFLINE, PIN -> spareFolios++;
                     case THP -> order = Math.max(order, FolioSizes.of(call).order());
+                    // Only a range of at least a PMD's size can be collapsed into a THP.
                     case COLLAPSE -> order = Math.max(order, call.len() >= PMD_PAGES ? Bounds.MAX_ORDER : 0);
                     default -> {}
                 }
             }
             if (order == Bounds.MAX_ORDER && collapsesAfterSwap(program)) {
-                // Pages from swap take the highest frames and others the lowest. The THP must fit between them.
+                // Pages that come back from swap get the highest frames, and other pages the lowest. The new THP needs
+                // a free, aligned block between the two.
                 spareFolios++;
             }
             if (filePages > 0 && program.uses(Arg.GROW)) {
@@ -103,6 +109,7 @@ final class CaseBounds {
     }
 
     private static boolean canRun(Design design, Bounds bounds) {
+        // skipReason() says why the design cannot run on a machine, or returns null if it can.
         return design.skipReason(bounds) == null;
     }
 
@@ -143,7 +150,8 @@ final class CaseBounds {
         int copies = hasMidSizeFolios ? demand.processes + 1 : demand.processes;
         int folioPages = 1 << order;
         int folios = (demand.mappedPages + folioPages - 1) / folioPages; // rounded up
-        // Few programs copy every page, so the cap rarely matters. A case that runs out of frames is skipped then.
+        // The model has a limited number of frames. Few programs copy every page, so that limit rarely matters. A case
+        // that does run out of frames is skipped.
         return Math.min(Pfn.MAX / NODES, (folios * copies + demand.spareFolios) * folioPages);
     }
 
@@ -160,7 +168,10 @@ final class CaseBounds {
                 .anyMatch(call -> call.type() == CallType.COLLAPSE);
     }
 
-    /** Large and small folios each have their own half of the slots. */
+    /**
+     * The number of swap slots for this many pages. If there are large folios, the number is doubled, because large and
+     * small folios each use their own half of the slots.
+     */
     private static int slotsFor(int pages, int order) {
         return order == 0 ? pages : 2 * pages;
     }
@@ -196,6 +207,7 @@ final class CaseBounds {
      * when a tagged page needs the block.
      */
     private static Bounds withTagStorage(Bounds basic) throws ModelLacks {
+        // Each node gets as many tag pages as it had frames before, and STORAGE_RATIO data pages for each tag page.
         int tagPages = basic.pages() / NODES;
         int framesPerNode = (1 + STORAGE_RATIO) * tagPages;
         if (NODES * framesPerNode > Pfn.MAX) {

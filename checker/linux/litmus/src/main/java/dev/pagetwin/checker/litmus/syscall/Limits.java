@@ -16,6 +16,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A call is <em>defined</em> if the specification says what it does in the current state. An <em>unchecked</em>
  * program may also make most undefined calls. A <em>step</em> is one call together with any calls that race with it in
  * a second thread. A call is <em>killed</em> if its process gets SIGKILL during it.
+ *
+ * <p>The <em>setup</em> is a program's line of settings. {@code call.has(arg)} is true if an argument differs from its
+ * default.
  */
 public final class Limits {
     /** The most pages of a test range at address 0. With 64K pages, more would reach the executor's own code. */
@@ -24,7 +27,10 @@ public final class Limits {
     /** The least value of {@code origin=}, which is the base-2 logarithm of a file offset. */
     private static final int MIN_ORIGIN = 31;
 
-    /** Calls that are made only where they are defined, and are never raced or killed. */
+    /**
+     * Calls that never take part in a race and are never killed. Even an unchecked program makes them only where they
+     * are defined.
+     */
     private static final Set<CallType> UNDISTURBED = EnumSet.of(
             COREDUMP,
             PTRACE_PEEK_RANGE,
@@ -39,7 +45,7 @@ public final class Limits {
             MTE_REFUSAL,
             HIBERNATE);
 
-    /** Further calls that are made only where they are defined, even in an unchecked program. */
+    /** Calls besides {@link #UNDISTURBED} that even an unchecked program makes only where they are defined. */
     private static final Set<CallType> ALWAYS_CHECKED = EnumSet.of(SETUP, DMA, FORK, SPLIT);
 
     /** Calls besides {@link #UNDISTURBED} that are never raced. */
@@ -90,7 +96,7 @@ public final class Limits {
 
     private Limits() {}
 
-    /** Whether a program can have this setup. With any other, no call is defined. */
+    /** Whether the settings of a setup go together. If they do not, no call is defined. */
     public static boolean consistent(Call setup) {
         return conflict(setup) == null;
     }
@@ -113,8 +119,9 @@ public final class Limits {
         if (setup.has(Arg.LOW) && setup.get(Arg.PAGES) > MAX_LOW_PAGES) {
             return "low=yes has room for " + MAX_LOW_PAGES + " pages, and the test has " + setup.get(Arg.PAGES);
         }
-        String needsMemfd = firstClash(setup, Arg.FILE, List.of(Arg.HUGETLB, Arg.ORIGIN, Arg.SEALED));
-        return needsMemfd != null ? needsMemfd : firstClash(setup, Arg.LOW, List.of(Arg.BELOW, Arg.HUGETLB));
+        // These three settings need the default file, a memfd. And low=yes excludes two other settings.
+        String clashWithFile = firstClash(setup, Arg.FILE, List.of(Arg.HUGETLB, Arg.ORIGIN, Arg.SEALED));
+        return clashWithFile != null ? clashWithFile : firstClash(setup, Arg.LOW, List.of(Arg.BELOW, Arg.HUGETLB));
     }
 
     /**
@@ -141,6 +148,7 @@ public final class Limits {
                 return false;
             }
         }
+        // A tag on an address is allowed only in an unchecked program, and only if the call passes an address.
         if (call.tagsAddress() && !(memory.unchecked() && call.type().passesAddress())) {
             return false;
         }
@@ -165,7 +173,10 @@ public final class Limits {
                 && !ALWAYS_CHECKED.contains(call.type());
     }
 
-    /** Whether the executor can run the setup, and the race or SIGKILL of a step. */
+    /**
+     * Whether the executor can run a step under the program's setup. This matters for a step with a race or a SIGKILL.
+     * A step cannot have both.
+     */
     static boolean allow(Memory memory, Step step) {
         Call first = step.first();
         if (!consistent(memory.setup())) {
@@ -185,6 +196,7 @@ public final class Limits {
         }
         List<Call> secondThread = step.calls().subList(1, step.calls().size());
         for (Call call : secondThread) {
+            // All calls of the second thread must be in one live process, and must not race or be killed themselves.
             boolean isInThreadsProcess = call.mm() == secondThread.get(0).mm() && memory.alive(call.mm());
             boolean isInterrupted = call.has(Arg.RACE) || call.has(Arg.KILL);
             if (!isInThreadsProcess || isInterrupted || !mayRace(first.type(), call.type())) {
@@ -194,7 +206,10 @@ public final class Limits {
         return true;
     }
 
-    /** A killed call reports nothing, so a call may be killed only if other processes cannot notice how far it got. */
+    /**
+     * Whether a call may be killed. A killed call reports nothing, so the specification cannot know how far it got.
+     * That is acceptable only if other processes cannot notice how far it got, or if the program is unchecked.
+     */
     private static boolean killable(Memory memory, CallType type) {
         return !UNDISTURBED.contains(type)
                 && !UNKILLABLE.contains(type)

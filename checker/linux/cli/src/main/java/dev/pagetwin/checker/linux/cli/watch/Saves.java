@@ -30,14 +30,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * sources of a kernel tree are too many for that, and are left to {@link TreeWatch}.
  */
 final class Saves implements AutoCloseable {
-    /** How long the files must stay as they are. A save may be several writes, and a checkout is many. */
+    /**
+     * How long the files must stay unchanged before a save is reported. One save may consist of several writes, and a
+     * git checkout of many.
+     */
     private static final Duration QUIET = Duration.ofMillis(100);
 
-    /** The names of the files that count in a directory of patches. Others may be the output of a run. */
+    /**
+     * Matches the files that count in a directory of patches: quilt's {@code series} file, and patches that are not
+     * hidden. Other files are ignored, since they may be the output of a run.
+     */
     private static final Pattern PATCH = Pattern.compile("series|[^.].*\\.(patch|diff|mbox|mbx|eml)(\\.gz)?");
 
     private final Watch.Inputs inputs;
+    /** The inotify watches. {@code add} and {@code addBelow} watch a directory, and {@code take} fetches the events. */
     private final DirectoryEvents events = new DirectoryEvents();
+    /** Watches the sources of the kernel tree. Null without {@code --tree}. */
     private final @Nullable TreeWatch tree;
 
     /** The stamps from before the last run, so that a save during a run is noticed afterwards. */
@@ -106,13 +114,14 @@ final class Saves implements AutoCloseable {
         return changed;
     }
 
-    /** Stamps all files, and watches the directories that they are in by now. */
+    /** Takes the stamps of all files. This also starts to watch any directory that is not watched yet. */
     private Stamps stampFiles() {
         Map<Path, String> tests = new LinkedHashMap<>();
         for (Path argument : inputs.tests()) {
             for (Path test : testsOf(CexFiles.named(argument))) {
                 String stamp = filesOf(test).stream().map(this::stamp).collect(Collectors.joining());
-                // An empty stamp means that the files are missing. A selftest is kept anyway: the series may add it.
+                // An empty stamp means that the files are missing. A kernel selftest is kept anyway, because the patch
+                // series may add it.
                 boolean isSelftest = tree != null && test.normalize().startsWith(UserProgram.SELFTESTS);
                 if (!stamp.isEmpty() || isSelftest) {
                     tests.put(test, stamp);
@@ -131,6 +140,7 @@ final class Saves implements AutoCloseable {
         }
         // Watch the parent too, in case the directory is replaced.
         events.add(argument.resolve(".."));
+        // addBelow() watches the directory and its subdirectories, and returns the files in them.
         return events.addBelow(argument).stream()
                 .filter(file -> file.toString().endsWith(Litmus.EXTENSION))
                 .sorted()
@@ -138,8 +148,8 @@ final class Saves implements AutoCloseable {
     }
 
     /**
-     * The files that a test is made from: the files on its command line, the headers that its C files include, and the
-     * C source of a selftest.
+     * The files that a test is made from. A test may be a command line, whose files then count. So do the headers that
+     * its C files include, and the C source of a kernel selftest.
      */
     private static List<Path> filesOf(Path test) {
         List<Path> files = new ArrayList<>();
@@ -168,6 +178,7 @@ final class Saves implements AutoCloseable {
             } else if (!Files.isDirectory(path)) {
                 files.add(path);
             } else if (tree == null) {
+                // In a build directory, watch just one file that stands for the whole build.
                 files.add(path.resolve(BuiltKernel.BUILT));
             } else {
                 files.addAll(patchesBelow(path));
