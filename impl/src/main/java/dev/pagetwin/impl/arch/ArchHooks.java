@@ -55,7 +55,7 @@ public interface ArchHooks extends DesignHooks {
 
     /** Frees the saved tags of {@code saved} consecutive slots. */
     default void rollBack(@SlotNo int slot, int saved) {
-        for (int i = saved; i-- > 0; ) {
+        for (int i = saved - 1; i >= 0; i--) {
             swapInvalidatePage(Ids.slot(slot + i));
         }
     }
@@ -276,6 +276,6 @@ public interface ArchHooks extends DesignHooks {
      * @return false if no tags are saved
      */
     default boolean expectedFileTags(int offset, @SlotNo int slot, byte[] tagsOut) {
-        return expectedTags(-1, Ids.NO_VPN, slot, tagsOut);
+        return expectedTags(/* mm= */ -1, Ids.NO_VPN, slot, tagsOut);
     }
 }

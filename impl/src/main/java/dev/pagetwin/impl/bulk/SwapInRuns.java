@@ -17,58 +17,74 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The fast paths for swap-in, by a fault or by swapoff. {@link #swapInRun} handles a run of swap entries, as
- * {@link PteRuns} describes, and skips the arch hooks that the design (the arch code under test) guarantees to have no
- * effect. {@link #swapIn} handles one entry and calls all hooks.
+ * The fast paths for swapping pages in, by page faults or by swapoff. They reach the same state as the kernel's single
+ * steps, but with less work. There are three levels, from the fastest:
  *
- * <p>The preconditions of the fault or swapoff, the VMA flags and the swapoff state cannot change during a run, so they
- * are read once. An answer of {@link UntaggedSlots} stays valid too, since a run saves no tags.
+ * <ol>
+ *   <li>{@code swapInUntagged} handles many slots without saved tags, and calls no hooks.
+ *   <li>{@code swapInOne} handles one slot, and calls only the hooks that restore and free its tags.
+ *   <li>{@link #swapIn} handles one slot of any kind, and calls all hooks.
+ * </ol>
+ *
+ * <p>{@link #swapInRun} uses the first two for a <em>run</em>: consecutive swap entries of one swap device, in VMAs
+ * with equal flags. The <em>hooks</em> belong to the <em>design</em>, the architecture code under test. A hook is
+ * skipped only if the design guarantees that it has no effect. <em>Saved tags</em> are the copy of a swapped-out page's
+ * memory tags.
+ *
+ * <p>For speed, the code writes two inherited arrays directly. {@code ptes} has the PTEs of all address spaces, and
+ * {@code at} is an index into it. {@code frameWords} has each frame's {@code struct page} as one long, which is {@code
+ * FrameWord.UNUSED} for a free frame without stale flags.
  */
 final class SwapInRuns extends PteRuns {
     /** The allocation cursor of {@link #swapInRun}: no frame between its first frame and this one is free. */
     private @PfnNo int frame = Ids.pfn(0);
 
     /** Tells which slots have no saved tags, or null if the design cannot tell. */
-    private final @Nullable UntaggedSlots untagged;
+    private final @Nullable UntaggedSlots untaggedSlotFinder;
 
-    /** Whether swap-in needs no hooks but the hooks that restore and initialise tags. */
-    private final boolean onlyRestores;
+    /** Whether the design guarantees that a swap-in needs only the hooks that restore and initialise tags. */
+    private final boolean canSkipOtherHooks;
 
     SwapInRuns(Core k, Set<Guarantee> design) {
         super(k, design);
-        untagged =
+        untaggedSlotFinder =
                 design.contains(Guarantee.KNOWS_UNTAGGED_SLOTS) && k.arch instanceof UntaggedSlots store ? store : null;
-        onlyRestores = design.contains(Guarantee.READ_ONLY_RESTORES);
+        canSkipOtherHooks = design.contains(Guarantee.READ_ONLY_RESTORES);
     }
 
     // ---- a run of pages
 
     /**
-     * Swaps in uncached slots of one swap device with swap count 1, into free frames from {@code firstFrame}. Returns
-     * the number of pages.
+     * Swaps in up to {@code max} pages from {@code va}, into the free frames from {@code firstFrame} on. Stops at a
+     * slot that is shared or in the swap cache. Returns the number of pages.
      *
      * @param fault true for a page fault, false for swapoff
      */
     int swapInRun(int mm, @VpnNo int va, int max, @PfnNo int firstFrame, boolean fault) {
         byte vma = k.mms.vma(mm, va);
-        boolean canBatch = onlyRestores && setPteAtMostInitsTags() && maySwapIn(mm, vma, fault);
+        // setPteAtMostInitsTags() means that the hook for setting a PTE does nothing but initialise a page's tags.
+        boolean canBatch = canSkipOtherHooks && setPteAtMostInitsTags() && maySwapIn(mm, vma, fault);
         frame = firstFrame;
         if (!canBatch) {
             return 0;
         }
         int at = tables.index(mm, va);
+        // PTEs are counted in fixed groups. limitToBlock() ends the run with its group, so one update suffices below.
         int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, max));
         long firstEntry = ptes[at];
         // The new PTE of every page, except for its PFN.
         long template = k.mapping.swappedIn(mm, va, Ids.pfn(0));
         boolean needsTagInit = setPteInitsTags && PteCodec.exposesTags(template);
+        // A freed slot goes to the swap slot cache, if the kernel has one. Any swapoff turns that cache off.
         boolean toSlotCache = k.tuning.slotCache() && !swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF);
         int i = 0;
+        // Go on while the next PTE is a swap entry of the same device, and a frame is available.
         while (i < count && PteCodec.isSwapLike(ptes[at + i], firstEntry) && advanceToFreeFrame()) {
             int swappedIn = needsTagInit ? 0 : swapInUntagged(at + i, count - i, firstEntry, template, toSlotCache);
             if (swappedIn > 0) {
                 // Leave the cursor at the last frame that was used.
                 frame = Ids.pfn(frame + swappedIn - 1);
+                // countBatched() updates a statistic, and returns its second argument.
                 i += countBatched(FastLoop.SWAP_IN, swappedIn);
             } else {
                 long pte = PteCodec.withPfn(template, frame);
@@ -89,10 +105,10 @@ final class SwapInRuns extends PteRuns {
     /** Runs the fast loop from the cursor {@link #frame}, if the design allows it. Returns the number of pages. */
     private int swapInUntagged(int at, int count, long firstEntry, long template, boolean toSlotCache) {
         int max = Math.min(count, frameWords.length - frame);
-        if (untagged == null) {
+        if (untaggedSlotFinder == null) {
             return 0;
         }
-        return swapInUntagged(ptes, at, max, firstEntry, template, frameWords, frame, swap, untagged, toSlotCache);
+        return swapInUntagged(ptes, at, max, firstEntry, template, frameWords, frame, swap, untaggedSlotFinder, toSlotCache);
     }
 
     /**
@@ -127,6 +143,8 @@ final class SwapInRuns extends PteRuns {
                 // The slot is shared or in the swap cache.
                 return i;
             }
+            // Ask the design only about a slot outside that range. It says how many slots from there have no saved
+            // tags.
             if (slot < untaggedStart || slot >= untaggedEnd) {
                 untaggedStart = slot;
                 untaggedEnd = slot + design.untaggedSlots(slot);
@@ -135,8 +153,11 @@ final class SwapInRuns extends PteRuns {
                 // This slot may have saved tags, so it needs the hooks.
                 return i;
             }
+            // The page is dirty, since its slot is freed and no copy in swap remains.
             frameWords[frame + i] = FrameWord.mapped(PteCodec.swapExclusive(pte), /* dirty= */ true, swap.data(slot));
+            // The template has PFN 0, so advancing it sets the PFN.
             ptes[at + i] = PteCodec.advance(template, frame + i);
+            // swapInRun() updates the counters of free slots afterwards.
             swap.freeUncounted(slot, toSlotCache);
         }
         return count;
@@ -157,6 +178,7 @@ final class SwapInRuns extends PteRuns {
             k.arch.setPte(mm, va, pte);
         }
         ptes[at] = pte;
+        // A slot in the slot cache is not free yet, so its saved tags stay for now.
         if (!toSlotCache) {
             k.arch.swapInvalidatePage(slot);
         }
@@ -242,6 +264,7 @@ final class SwapInRuns extends PteRuns {
         if (fault) {
             k.arch.doSwapPage(mm, va, pte, slot, pfn);
         }
+        // The slot is about to be freed, so the page must be written again before it can be reclaimed.
         frames.setDirty(pfn, true);
         k.release.swapFree(slot);
     }

@@ -12,7 +12,10 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 
 /**
- * SPARC ADI as merged in 2018. Unmapping an ADI-enabled PTE saves its tags in a per-mm store, keyed by address.
+ * The kernel's handling of memory tags for SPARC's Application Data Integrity (ADI), as merged in 2018. ADI is SPARC's
+ * counterpart of arm64's MTE. This class implements the hooks that core mm calls.
+ *
+ * <p>Unmapping an ADI-enabled PTE saves its tags in a per-mm store, keyed by address.
  * {@code do_swap_page} restores them after installing the PTE. No other path updates the store, so moving, copying or
  * zapping a swap entry leaves its saved tags behind.
  *
@@ -21,13 +24,13 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
  * holds.
  *
  * <p>A {@link TagStore} consists of <em>descriptors</em>. Each holds the saved tags of a range of addresses, and counts
- * its users: the saves that were not restored yet.
+ * its users: the saves that were not restored yet. A descriptor is named by its index, and -1 means none.
  */
 public class Adi implements ArchHooks {
     /** The number of descriptors in each address space. */
     private static final int DESCRIPTORS = 2;
     /** The most pages that one descriptor covers. */
-    private static final int SPAN = 2;
+    private static final int PAGES_PER_DESCRIPTOR = 2;
 
     private @MonotonicNonNull ArchEnv env;
     /** The tag store of each address space. */
@@ -54,7 +57,7 @@ public class Adi implements ArchHooks {
 
     /** The maximum number of pages per tag storage descriptor. */
     protected int span() {
-        return SPAN;
+        return PAGES_PER_DESCRIPTOR;
     }
 
     /**
@@ -75,6 +78,7 @@ public class Adi implements ArchHooks {
 
     // ---- pages in memory
 
+    /** True: every page that is zeroed also gets zero tags, even outside ADI-enabled VMAs. */
     @Override
     public boolean scrubs() {
         return true;
@@ -112,12 +116,16 @@ public class Adi implements ArchHooks {
 
     @Override
     public void setPte(int mm, @VpnNo int va, long newPte) {
+        // Once user space can read the tags, they count as valid, whatever they are.
         if (PteCodec.exposesTags(newPte)) {
             publish(PteCodec.pfn(newPte));
         }
     }
 
-    /** Marks the page's tags as valid. */
+    /**
+     * Marks the page's tags as valid, without writing them. The model sets {@code PG_mte_lock} before {@code
+     * PG_mte_tagged}, as arm64 does.
+     */
     protected final void publish(@PfnNo int pfn) {
         if (!env().tagged(pfn)) {
             env().tryTagLock(pfn);
@@ -137,6 +145,8 @@ public class Adi implements ArchHooks {
         return PteCodec.isTagged(oldPte);
     }
 
+    // The next four hooks are for tags that are saved by swap slot. ADI saves by address, so they do nothing.
+
     @Override
     public boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
         return true;
@@ -153,6 +163,7 @@ public class Adi implements ArchHooks {
 
     @Override
     public boolean unmapOne(int mm, @VpnNo int va, long oldPte, @PfnNo int pfn, @SlotNo int slot) {
+        // A PTE without ADI has nothing to save, which counts as success.
         return !PteCodec.isTagged(oldPte) || save(mm, va, pfn);
     }
 
@@ -168,12 +179,15 @@ public class Adi implements ArchHooks {
      */
     protected boolean save(int mm, @VpnNo int va, @PfnNo int pfn) {
         TagStore store = stores[mm];
+        // covering() finds the descriptor whose range includes the address.
         int existing = store.covering(va);
         boolean needsDescriptor = existing < 0;
+        // allocTagBuffer() only says whether an allocation succeeds, since the checker can make it fail.
         if (!env().allocTagBuffer() || (needsDescriptor && !store.hasFree())) {
             return false;
         }
         @VpnNo int lastVa = Ids.vpn(env().geometry().vas() - 1);
+        // claim() takes a free descriptor, and gives it a range that includes va and ends no later than lastVa.
         int descriptor = needsDescriptor ? store.claim(va, lastVa) : existing;
         byte[] packed = new byte[env().geometry().tagBytes()];
         env().readTags(pfn, packed);
@@ -206,6 +220,7 @@ public class Adi implements ArchHooks {
         stores[mm] = newStore();
     }
 
+    /** Discards the saved tags of the address space. */
     @Override
     public void destroyContext(int mm) {
         stores[mm] = newStore();
@@ -255,6 +270,7 @@ public class Adi implements ArchHooks {
 
     @Override
     public long[] save() {
+        // Every store takes the same number of longs in a snapshot.
         int words = stores[0].words();
         long[] saved = new long[stores.length * words];
         for (int mm = 0; mm < stores.length; mm++) {

@@ -17,20 +17,26 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Mainline arm64's saved tags ({@code mteswap.c}), keyed by swap entry. Tags are saved once per folio before writeback,
- * kept after a restore, and freed with the slot. Nothing is saved for a page without {@code PG_mte_tagged}.
+ * Keeps the memory tags of swapped-out pages, as mainline arm64 does in {@code mteswap.c}. A swap device stores only a
+ * page's data, so the kernel keeps the tags in memory, keyed by swap entry. The tags are saved before the page is
+ * written to swap, kept after they are restored, and freed with the swap slot. Nothing is saved for a page without
+ * {@code PG_mte_tagged}.
  *
- * <p>This is the reference design. It keeps the tags in a {@link SavedTagStore}, and its subclasses choose another
- * store or change one action. {@code Guarantee.By} marks the methods that the bulk operations (whole system calls over
- * many pages) may skip as a shortcut.
+ * <p>This is the reference <em>design</em>, the default implementation of the architecture's hooks. It keeps the tags
+ * in a {@link SavedTagStore}. Its subclasses choose another store, or override one protected method, often to plant a
+ * bug for the checker to find. {@code env()} gives access to the kernel's pages and slots.
+ *
+ * <p>{@code @Guarantee.By} marks a method on which a promise rests, such as "saving does nothing for an untagged page".
+ * While no subclass overrides the method, the kernel's loops over many pages may rely on the promise and skip the call.
  */
 public class MteSwapTags extends Mte implements UntaggedSlots {
     /** A key identifies a slot. It has the swap type (the device) in bits 58 to 63, and the swap offset below. */
     private static final int TYPE_SHIFT = 58;
 
-    private static final long[] NOTHING = {};
+    /** The snapshot of an empty store. */
+    private static final long[] EMPTY_SNAPSHOT = {};
 
-    private final IntFunction<? extends SavedTagStore> maker;
+    private final IntFunction<? extends SavedTagStore> storeFactory;
     private @MonotonicNonNull SavedTagStore tagStore;
 
     /** Scratch buffer for restore, which must not allocate. */
@@ -39,7 +45,10 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     /** Scratch buffer for the tags that are being saved. */
     private byte[] saveBuffer = new byte[0];
 
-    /** Slots with saved tags per swap type, so that swapoff can usually skip its scan. */
+    /**
+     * For each swap device, how many of its slots have saved tags. Lets swapoff stop its scan early. The array has an
+     * element for each possible swap type.
+     */
     private final int[] countByDevice = new int[1 << (Long.SIZE - TYPE_SHIFT)];
 
     /** Allocates a separate buffer for each page's saved tags. */
@@ -47,9 +56,9 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         this(MapTagStore::new);
     }
 
-    /** @param maker creates the store for saved tags, given the size in bytes of a page's packed tags */
-    protected MteSwapTags(IntFunction<? extends SavedTagStore> maker) {
-        this.maker = maker;
+    /** @param storeFactory creates the store for saved tags, given the size in bytes of a page's tags */
+    protected MteSwapTags(IntFunction<? extends SavedTagStore> storeFactory) {
+        this.storeFactory = storeFactory;
     }
 
     /**
@@ -59,7 +68,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     protected final SavedTagStore tagStore() {
         SavedTagStore created = tagStore;
         if (created == null) {
-            created = maker.apply(env().geometry().tagBytes());
+            created = storeFactory.apply(env().geometry().tagBytes());
             restoreBuffer = new byte[env().geometry().tagBytes()];
             saveBuffer = new byte[env().geometry().tagBytes()];
             tagStore = created;
@@ -78,6 +87,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
 
     /** {@code mte_save_tags}: saves the page's tags for the slot. Returns false on failure. */
     protected boolean save(@PfnNo int pfn, @SlotNo int slot) {
+        // This allocates nothing. It asks whether the allocation succeeds, since the checker can make it fail.
         if (!env().allocTagBuffer()) {
             return saveFailed(pfn, slot);
         }
@@ -116,8 +126,8 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     /** The slot's {@code swp_entry_t}, which is unique across swap devices. */
     @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
     protected long key(@SlotNo int slot) {
-        return (long) env().geometry().swapDeviceOf(slot) << TYPE_SHIFT
-                | env().geometry().offsetOnDevice(slot);
+        long device = env().geometry().swapDeviceOf(slot);
+        return (device << TYPE_SHIFT) | env().geometry().offsetOnDevice(slot);
     }
 
     /**
@@ -136,19 +146,24 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         updateDeviceCount(key, sizeBefore);
     }
 
-    /** Prefetches the slot's saved tags into memory for {@link #swapRestore}. */
+    /**
+     * Prefetches the slot's saved tags into memory. A store may keep tags in a file, but {@link #swapRestore} must not
+     * do I/O.
+     */
     protected void stage(@SlotNo int slot) {
         tagStore().stage(key(slot));
     }
 
     /**
-     * Releases the prefetched tags of slots without {@code SWAP_HAS_CACHE}. Returns the number of slots whose tags stay
-     * prefetched.
+     * Ends each prefetch that is no longer needed, which means that its slot lacks {@code SWAP_HAS_CACHE}. Returns the
+     * number of slots whose tags stay prefetched.
      */
     protected final int unstage() {
         return tagStore().unstage(key -> {
+            // Turn the key back into a slot. The low bits of a key are the offset on the device.
             int offset = (int) key;
-            return env().slotHasCache(Ids.slot(env().geometry().firstSlot(deviceOf(key)) + offset));
+            int firstSlotOfDevice = env().geometry().firstSlot(deviceOf(key));
+            return env().slotHasCache(Ids.slot(firstSlotOfDevice + offset));
         });
     }
 
@@ -167,6 +182,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
      * newer.
      */
     protected void restore(@SlotNo int slot, @PfnNo int pfn, byte[] tags) {
+        // PG_mte_lock stays set on a tagged page, so this succeeds only for a page that has no tags yet.
         if (env().tryTagLock(pfn)) {
             env().writeTags(pfn, tags);
             env().setTagged(pfn);
@@ -183,8 +199,9 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
     public int untaggedSlots(@SlotNo int slot) {
         Geometry geometry = env().geometry();
-        int left = geometry.slotsPerDevice() - geometry.offsetOnDevice(slot);
-        return Math.min(left, tagStore().absent(key(slot)));
+        int slotsLeftOnDevice = geometry.slotsPerDevice() - geometry.offsetOnDevice(slot);
+        int consecutiveKeysWithoutTags = tagStore().absent(key(slot));
+        return Math.min(slotsLeftOnDevice, consecutiveKeysWithoutTags);
     }
 
     @Override
@@ -223,6 +240,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
                 report.accept("saved tags of slot s" + slot + ", which is free");
             }
         }
+        // The store can leak too: memory for a page's tags that no key leads to, or a node of its index.
         int allocated = tagStore().allocated();
         if (allocated > tagStore().size()) {
             report.accept("the tag store, with " + allocated + " allocated and "
@@ -244,11 +262,14 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         return true;
     }
 
-    /** Serialises the saved tags in slot order: the slot, then its tags at eight bytes per word. */
+    /**
+     * Writes the state for a snapshot of the kernel. For each slot with saved tags, in order, there is one long with
+     * the slot's number, and then the tags at eight bytes to a long.
+     */
     @Override
     public long[] save() {
         if (tagStore().size() == 0) {
-            return NOTHING;
+            return EMPTY_SNAPSHOT;
         }
         int words = wordsPerPage();
         long[] saved = new long[env().geometry().slots() * (1 + words)];
@@ -287,6 +308,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         return (i % Long.BYTES) * Byte.SIZE;
     }
 
+    /** The number of longs that one page's tags take in a snapshot, rounded up. */
     private int wordsPerPage() {
         return (env().geometry().tagBytes() + Long.BYTES - 1) / Long.BYTES;
     }

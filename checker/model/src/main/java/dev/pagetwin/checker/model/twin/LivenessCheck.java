@@ -37,14 +37,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       has freed nothing, stop: whatever is still allocated has leaked.
  * </ol>
  *
+ * <p>A <em>call</em> is a system call or page fault, which may take several steps. A step is <em>enabled</em> if the
+ * specification accepts it in the current state.
+ *
  * <p>A problem is returned as a {@link Stall}. The result depends only on the state. Not thread-safe.
  *
  * @param <S> the type of a state: the specification's {@code Machine}, or a snapshot of an implementation
  */
 public final class LivenessCheck<S extends Object> {
     /**
-     * The most states that one search for an idle machine visits. Without a limit, the search would never end for a
-     * design that counts its retries.
+     * The most states that one search for an idle machine visits. Without a limit, the search would never end for
+     * an implementation that counts its retries, because each retry leads to a new state.
      */
     public static final int MAX_STATES = 5_000;
 
@@ -76,13 +79,15 @@ public final class LivenessCheck<S extends Object> {
     /** A node of the search: a state, with the node and the step from which it was reached. */
     private static final class Visit<S extends Object> {
         private final S state;
+
+        /** The same state in the specification's form, which the guards of the steps need. */
         private final Machine machine;
 
         /** Roughly the number of steps until the machine is idle; 0 if it is idle. */
         private final int workLeft;
 
         private final @Nullable Visit<S> parent;
-        private final @Nullable Op step;
+        private final @Nullable Op stepFromParent;
 
         /** How many of the finishing steps were tried here. */
         private int stepsTried;
@@ -92,7 +97,7 @@ public final class LivenessCheck<S extends Object> {
             this.machine = machine;
             this.workLeft = Remaining.work(machine);
             this.parent = parent;
-            this.step = step;
+            this.stepFromParent = step;
         }
     }
 
@@ -111,6 +116,7 @@ public final class LivenessCheck<S extends Object> {
         List<S> idleStates = new ArrayList<>();
         Stall stall = tearDown(new Visit<>(start, machine, /* parent= */ null, /* step= */ null), idleStates);
         if (stall == null) {
+            // Teardown has succeeded, so it also succeeds from each idle state on the way.
             if (knownGood.size() > MAX_KNOWN_GOOD) {
                 knownGood.clear();
             }
@@ -139,6 +145,7 @@ public final class LivenessCheck<S extends Object> {
                     return null;
                 }
                 idleStates.add(visit.state);
+                // Remaining.total() measures how much is left to tear down.
                 Op next = Teardown.next(visit.machine);
                 // Stop if teardown is complete, or if its last step has freed nothing.
                 if (next == null || Remaining.total(visit.machine) >= remainingBeforeLastStep) {
@@ -154,7 +161,12 @@ public final class LivenessCheck<S extends Object> {
         }
     }
 
-    /** The stall for an exception that the implementation has thrown during the check. */
+    /**
+     * The stall for an exception that the implementation has thrown during the check. Like the other stalls, it has a
+     * {@link Difference}, whose three arguments are what was looked at, what was expected, and what was found.
+     *
+     * @param afterSteps the result of {@link #describeStepsTo}
+     */
     private Stall exceptionStall(Liveness broken, String afterSteps, Throwable e) {
         String outcome = Thrown.ABORTED_BY + Thrown.text(Thrown.caught(e));
         return new Stall(
@@ -165,7 +177,8 @@ public final class LivenessCheck<S extends Object> {
     }
 
     /**
-     * Searches best first for an idle state. If there is none, returns the first state with the least work left.
+     * Searches for an idle state, always going on from the state with the least work left. If there is none, returns
+     * the state that came closest.
      *
      * @param seen receives the states that the search visits
      */
@@ -175,6 +188,7 @@ public final class LivenessCheck<S extends Object> {
         seen.add(start.state);
         Visit<S> best = start;
         while (best.workLeft > 0 && !open.isEmpty() && seen.size() <= MAX_STATES) {
+            // Try one more step from the node with the least work left. A node stays queued until it has no step left.
             Visit<S> visit = open.element();
             Op step = nextStep(visit);
             if (step == null) {
@@ -215,6 +229,7 @@ public final class LivenessCheck<S extends Object> {
     private Stall unfinishedStall(Visit<S> visit, boolean proven) {
         Set<String> attempts = new LinkedHashSet<>();
         boolean anyStepRuns = false;
+        // Make nextStep() start again from the first step.
         visit.stepsTried = 0;
         for (Op step = nextStep(visit); step != null; step = nextStep(visit)) {
             Result result = attempt(visit, step).result();
@@ -235,6 +250,7 @@ public final class LivenessCheck<S extends Object> {
      */
     private @Nullable Stall leakStall(Visit<S> visit, @Nullable Op futile) {
         List<String> left = new ArrayList<>(Teardown.allocated(visit.machine));
+        // Saved tags are the copy of a swapped-out page's memory tags. They must be gone too.
         stepper.leakedTags(visit.state).forEach(tags -> left.add("saved tags (" + tags + ")"));
         if (futile != null) {
             left.add("what " + Ops.kindOf(futile).name() + " should free");
@@ -265,8 +281,8 @@ public final class LivenessCheck<S extends Object> {
     private List<Op> stepsTo(Visit<S> end, @Nullable Op next) {
         Deque<Op> steps = new ArrayDeque<>();
         for (Visit<S> visit = end; visit != null; visit = visit.parent) {
-            if (visit.step != null) {
-                steps.addFirst(visit.step);
+            if (visit.stepFromParent != null) {
+                steps.addFirst(visit.stepFromParent);
             }
         }
         if (next != null) {

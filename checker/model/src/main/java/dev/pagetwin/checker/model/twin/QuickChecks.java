@@ -26,7 +26,9 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  *
  * <p>The <em>design</em> is the scheme for managing memory tags that is under test, and {@code spec} is always the
  * specification's state. A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and
- * TLB flushes.
+ * TLB flushes. A monitor <em>applies</em> to a step if the step has events of the kind that it judges. An
+ * <em>invariant</em> is a rule about a state. The design's <em>own properties</em> are further rules that its author
+ * has added. In a <em>race</em>, another simulated CPU accesses a page in the middle of the step.
  */
 public final class QuickChecks {
     /** The entry in the {@code reasons} of {@link #rejectsAlike} for an operation that the specification accepts. */
@@ -71,12 +73,13 @@ public final class QuickChecks {
      * Runs a step, and checks its result and hardware events.
      *
      * @param binding calls the kernel's method for this kind of operation
-     * @return {@link #WRONG} if a check fails; else one bit for each monitor that has applied, as in {@link
-     *     Oracle#monitorsMet}
+     * @return {@link #WRONG} if a check fails; otherwise a bit mask with one bit for each monitor that has applied,
+     *     which the search uses to measure coverage
      */
     public int step(Binding binding, Op op, Machine before, Result expected) {
         try {
-            if (!Objects.equals(Abstraction.result(run(binding, op)), expected)) {
+            Result actual = Abstraction.result(run(binding, op));
+            if (!Objects.equals(actual, expected)) {
                 return WRONG;
             }
             // Without events, no monitor applies.
@@ -91,9 +94,9 @@ public final class QuickChecks {
      * What happened in a step that raced with another CPU's access.
      *
      * @param result the implementation's result
-     * @param monitorsMet the {@link Oracle#monitorsMet} of the other CPU's events, or {@link #WRONG}
+     * @param monitorsMet a bit mask of the monitors that have applied to the other CPU's events, or {@link #WRONG}
      * @param mark the update of the young or dirty bit by hardware, or null if the access changed no PTE
-     * @param overlapped see {@link Implementation#raceOverlapped}
+     * @param overlapped whether the access really happened during the step, and not after it
      */
     public record Race(Result result, int monitorsMet, HardwareEvent.@Nullable Marked mark, boolean overlapped) {}
 
@@ -104,6 +107,7 @@ public final class QuickChecks {
     public Race race(Raced op, Machine before) {
         try {
             Result answer = Abstraction.result(run(Binding.of(op), op));
+            // First judge the step's own events, and then the other CPU's. oracle.judge() returns the violations.
             boolean monitorsHold = monitors.judge(before, log) != WRONG
                     && oracle.judge(before, log.raceEvents()).isEmpty();
             return new Race(answer, monitorsHold ? oracle.monitorsMet() : WRONG, log.mark(), impl.raceOverlapped());
@@ -133,11 +137,12 @@ public final class QuickChecks {
      * because a search asks this in every state.
      *
      * @param ops operations, grouped by kind
-     * @param bindings the binding of each operation
+     * @param bindings for each operation, the object that calls the kernel's method for it
      * @param ends for each operation, the index after the last of its kind
      * @param reasons receives the ordinal of each rejection, or {@link #ENABLED}; incomplete if the result is false
      */
     public boolean rejectsAlike(Op[] ops, Binding[] bindings, int[] ends, Machine spec, int[] reasons) {
+        // Reset the budget of work after which the design is taken to be in an endless loop.
         HangDetector.begin(kernel.geometry());
         try {
             // Each round handles all operations of one kind.
@@ -160,7 +165,10 @@ public final class QuickChecks {
         return lastResultCode;
     }
 
-    /** Appends the last step's hardware events, and the contpte blocks that it has written, to a cache key. */
+    /**
+     * Appends to a cache key everything that the monitors would read about the last step. Steps with equal keys have
+     * equal hardware events.
+     */
     public void appendLastStep(LongArrayList key) {
         log.appendTo(key);
     }
@@ -168,8 +176,8 @@ public final class QuickChecks {
     // ---- states
 
     /**
-     * Whether the state passes the strict comparison, the design's own properties and the consistency check. The caller
-     * checks the invariants.
+     * Whether the implementation's state matches {@code spec}, apart from differences that no program can see. Also
+     * checks the kernel's data structures and the design's own properties. The caller checks the invariants.
      */
     public boolean isConsistent(Machine spec) {
         try {
@@ -220,8 +228,9 @@ public final class QuickChecks {
     }
 
     /**
-     * Whether the kernel's derived counters are correct. Snapshots omit these counters, so a search must check them
-     * even when it reaches a snapshot that it has seen before.
+     * Whether the counters that the kernel keeps for speed, such as its number of PMD mappings, are correct. A snapshot
+     * omits these counters. So a state can have wrong counters and still equal a snapshot that the search has checked
+     * before.
      */
     public boolean hasCorrectCounters() {
         try {
@@ -234,8 +243,8 @@ public final class QuickChecks {
     }
 
     /**
-     * Returns the specification's state with the implementation's choices, as {@link Implementation#adopted} does; null
-     * if the design throws.
+     * Returns the specification's state with the extra dirty bits that the implementation may set, where several PTEs
+     * share a TLB entry. Returns null if the design throws.
      */
     public @Nullable Machine adopted(Machine spec) {
         try {
@@ -249,6 +258,8 @@ public final class QuickChecks {
     /**
      * Lets the checker judge the step that has just run, from its recorded result or exception. The step is not run
      * again, because a design that is not deterministic might pass the second time.
+     *
+     * @param number the position of the step in its run, for the report
      */
     public JudgedStep judgeLastStep(StepChecker checker, Op op, Machine before, int number) {
         Throwable failure = lastFailure;

@@ -24,18 +24,27 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The text and JSON of the review of a Linux patch series, dynamic tag storage, which lets the memory for MTE tags hold
- * data while no tags need it. The review has two parts. The first part is about <em>blocks</em>, the units in which tag
- * storage is reserved. Each version of the series has a <em>formula</em> for the blocks to reserve for an allocation,
- * and the review compares its result with the blocks that are really needed; see {@link BlockReservation}. The second
- * checks a race of mprotect with migration; see {@link CopyRace}.
+ * data while no tags need it. The review has two parts.
  *
- * @param questions single allocations that the formulas are asked about
- * @param grid the same comparison for all orders and several block sizes
+ * <p>The first part is about <em>blocks</em>, the units in which tag storage is reserved. A <em>region</em> is a range
+ * of data pages together with the blocks for their tags. Each version of the series has a <em>formula</em> for the
+ * blocks that an allocation must reserve. The review compares the formula's result with the blocks that are really
+ * needed; see {@link BlockReservation}. A needed block that is not reserved is <em>missing</em>, and a reserved block
+ * that is not needed is <em>surplus</em>.
+ *
+ * <p>The second part is about a race. While a page migrates, mprotect may give it tags, although its destination has no
+ * tag storage. The model checker tests several ways in which the copy could handle that; see {@link CopyRace}.
+ *
+ * @param questions single example allocations, each with a question about it. They are reported in pages
+ * @param grid the same comparison for all allocation orders and several block sizes. It is reported in blocks
  * @param race the result for each way to handle the race
+ * @param interrupted whether the review was stopped before its end
  */
 public record TagStorageReport(List<Question> questions, List<Row> grid, List<CopyRace> race, boolean interrupted) {
     /** PASS if every formula reserves exactly the blocks needed, and every way to handle the race passes. */
     public Verdict verdict() {
+        // An answer is the model checker's result. It has a counterexample if the checker has found a bug, and is
+        // complete if the search has covered all states.
         boolean foundBug = !isEveryReservationExact()
                 || race.stream().anyMatch(row -> row.answer().counterexample() != null);
         boolean complete = race.stream().allMatch(row -> row.answer().complete());
@@ -89,6 +98,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
     private static String evidenceOf(CopyRace row) {
         Counterexample cex = row.answer().counterexample();
         if (cex == null) {
+            // A preset is the named configuration of the machine that was searched.
             return Phrases.count(row.answer().explored(), "state") + " of "
                     + row.answer().preset().name();
         }
@@ -103,9 +113,11 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
             List<Object> cells = new ArrayList<>(List.of(question.question(), question.needed()));
             for (Formula formula : BlockReservation.FORMULAS) {
                 Reserved reserved = question.reserved(formula);
+                // The pages that the formula reserves past the end of the region.
                 int beyond = question.beyond(formula);
                 String pastEndNote = beyond == 0 ? "" : ", " + beyond + " past the end";
-                cells.add(reservationText(reserved, question.block(), pastEndNote));
+                int pagesPerBlock = question.block();
+                cells.add(reservationText(reserved, pagesPerBlock, pastEndNote));
             }
             table.row(cells.toArray());
         }
@@ -123,15 +135,17 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
                 i++;
             }
             int lastOrder = grid.get(i).order();
+            // start() is how far the region starts past an aligned address. everywhere() means that the row holds
+            // wherever the allocation lies. Otherwise the row lists the first tag pages for which it holds.
             List<Object> cells = new ArrayList<>(List.of(
                     row.start() == 0 ? "aligned" : row.start() + " pages on",
                     row.block(),
                     firstOrder == lastOrder ? String.valueOf(firstOrder) : firstOrder + "-" + lastOrder,
                     row.everywhere() ? "any" : commaSeparated(row.tagPages()),
                     row.needed()));
-            row.reserved()
-                    .forEach(reserved ->
-                            cells.add(reservationText(reserved, /* blockSize= */ 1, /* pastEndNote= */ "")));
+            for (Reserved reserved : row.reserved()) {
+                cells.add(reservationText(reserved, /* blockSize= */ 1, /* pastEndNote= */ ""));
+            }
             table.row(cells.toArray());
         }
         return table;
@@ -186,6 +200,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         List<String> parts = new ArrayList<>(interrupted ? List.of("interrupted") : List.of());
         for (int i = 0; i < BlockReservation.FORMULAS.size(); i++) {
             int formulaIndex = i;
+            // A row has one reservation for each formula, in the order of FORMULAS.
             long tooFew = grid.stream()
                     .filter(row -> row.reserved().get(formulaIndex).missing() > 0)
                     .count();
@@ -213,7 +228,8 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
                         .toList());
     }
 
-    // ---- The JSON document. The names of the components are its keys.
+    // ---- The JSON document. The names of the components are its keys. @Json.Inline puts the entries of a component
+    // directly into the enclosing object.
 
     private record RaceJson(String copy, @Json.Inline ReviewReport.AnswerJson answer) {}
 

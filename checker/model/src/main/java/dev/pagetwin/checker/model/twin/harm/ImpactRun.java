@@ -39,18 +39,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The record depends only on the calls of user space, so it stays valid while their results match the
  * specification's. After a mismatch that invalidates it, the run is <em>inconclusive</em>, and the methods return null.
+ *
+ * <p>A {@code Machine} is a state in the specification's form, and includes a record of stores.
+ * {@code impl.machine(m)} is the implementation's current state, with the record of {@code m}. Results are compared as
+ * text, such as {@code failed EAGAIN}, because a {@link Divergence} keeps them only in that form.
  */
 public final class ImpactRun {
     /** User-space calls that never change stored values, even if they succeed when they should fail. */
     private static final Set<String> CALLS_THAT_STORE_NOTHING =
             Set.of("pin", "unpin", "mlock", "munlock", "willneed", "age", "ptrace");
 
-    /** The text of the result that asks for a retry. A {@link Divergence} records results as text. */
+    /** The text of the result that asks for a retry. */
     private static final String AGAIN = "failed EAGAIN";
 
     private final Implementation impl;
 
-    /** The data and tags that each process has stored itself. */
+    /** Which process has stored what. Unlike the record of stores, this only serves to word the report. */
     private final Stores stores;
 
     /** The implementation's current state, with the specification's record of stores. */
@@ -66,7 +70,10 @@ public final class ImpactRun {
         this.harm = harm;
     }
 
-    /** Runs a diverging sequence to its end or its first user-visible effect; null if inconclusive. */
+    /**
+     * Replays steps that are known to diverge, and continues until they end or a user-visible effect shows. Returns
+     * null if the run is inconclusive, crashes, or does not diverge after all.
+     */
     public static @Nullable ImpactRun of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
         LiveRun run = boot(bounds, design, compare).replaying(ops.size());
         Twin twin = run.twin();
@@ -118,13 +125,15 @@ public final class ImpactRun {
                     twin.machine(),
                     HarmFinder.stalled(divergence.broken().get(0)));
         }
+        // The argument is the answer if the results have not differed.
+        String implResult = divergence.implResult(twin.result().text());
         return afterStep(
                 twin.implementation(),
                 stores,
                 op,
                 before,
                 new Outcome(twin.result(), twin.machine()),
-                divergence.implResult(twin.result().text()));
+                implResult);
     }
 
     /**
@@ -136,6 +145,7 @@ public final class ImpactRun {
      */
     private static @Nullable ImpactRun afterStep(
             Implementation impl, Stores stores, Op op, Machine before, Outcome specOutcome, String implResult) {
+        // The actor of an operation is who starts it. If that is not the kernel, user space sees the returned value.
         boolean returnsValueToUser =
                 Ops.kindOf(op).actor() != Actor.KERNEL && specOutcome.result() instanceof Result.Value;
         if (returnsValueToUser && !implResult.equals(specOutcome.result().text())) {
@@ -154,19 +164,19 @@ public final class ImpactRun {
             return new ImpactRun(
                     impl, stores, before, HarmFinder.stolenPage(Ops.kindOf(op).name()));
         }
-        Machine validRecord = findValidRecord(op, before, specOutcome, implResult);
-        if (validRecord == null) {
+        Machine stateWithValidRecord = findStateWithValidRecord(op, before, specOutcome, implResult);
+        if (stateWithValidRecord == null) {
             return null;
         }
         try {
-            Machine now = impl.machine(validRecord);
+            Machine now = impl.machine(stateWithValidRecord);
             return new ImpactRun(
                     impl,
                     stores,
                     now,
-                    HarmFinder.findHarm(before, impl.events(), now, impl.accounting(validRecord), stores));
+                    HarmFinder.findHarm(before, impl.events(), now, impl.accounting(stateWithValidRecord), stores));
         } catch (Throwable e) {
-            // The state is too corrupt to evaluate.
+            // The state is too corrupt to evaluate. caught() rethrows an error that must not be swallowed.
             Thrown.caught(e);
             return null;
         }
@@ -203,13 +213,14 @@ public final class ImpactRun {
                             .anyMatch(earlier -> impl.machine(earlier).equals(earlier))) {
                 return HarmFinder.livelock(Ops.kindOf(ops.get(ops.size() - 1)).name());
             }
+            // Two failures count as the same result, even with different errnos. ValueText parses the text of a result.
             boolean bothFailed =
                     ValueText.result(implResult) instanceof Result.Failed && twin.result() instanceof Result.Failed;
             boolean sameResult = implResult.equals(expected) || bothFailed;
             Machine beforeLastStep = statesBeforeSteps.get(statesBeforeSteps.size() - 1);
             return HarmFinder.findRisk(beforeLastStep, twin.machine(), now, impl.accounting(now), stores, sameResult);
         } catch (Throwable e) {
-            // The state is too corrupt to evaluate.
+            // The state is too corrupt to evaluate. caught() rethrows an error that must not be swallowed.
             Thrown.caught(e);
             return null;
         }
@@ -226,15 +237,17 @@ public final class ImpactRun {
      * returns the specification's new state. Otherwise returns the state before the step, provided that the step cannot
      * have changed what is stored. Returns null if neither state is valid.
      */
-    private static @Nullable Machine findValidRecord(Op op, Machine before, Outcome specOutcome, String implResult) {
+    private static @Nullable Machine findStateWithValidRecord(Op op, Machine before, Outcome specOutcome, String implResult) {
         if (implResult.equals(specOutcome.result().text())) {
             return specOutcome.machine();
         }
         Result result = ValueText.result(implResult);
         boolean refused = result instanceof Result.Failed || result instanceof Result.Rejected;
+        // path() is the name of the system call or kernel path to which the step belongs.
         boolean storesNothing = refused
                 || Ops.kindOf(op).actor() != Actor.PROGRAM
                 || CALLS_THAT_STORE_NOTHING.contains(Ops.kindOf(op).path());
+        // If a call that moves content is in progress, the step may have been a part of that call.
         boolean recordStaysValid = storesNothing && !before.mms().any(mm -> movesContent(mm.call()));
         return recordStaysValid ? before : null;
     }
@@ -252,7 +265,10 @@ public final class ImpactRun {
         return harm;
     }
 
-    /** Chooses the next operation for the current state; null if the chooser throws. */
+    /**
+     * Asks {@code choice} for the next operation. Returns null if it throws, as it may in a state that the
+     * specification could never reach.
+     */
     public @Nullable Op next(Function<Machine, Op> choice) {
         try {
             return choice.apply(machine);
