@@ -35,7 +35,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
     /** The placeholder for a missing value: the data or tag of an access that faulted, or a fact that a call lacks. */
     public static final String NOTHING = "-";
 
-    /** The value of a fact that this kernel does not report. */
+    /** The value of a fact that the kernel does not report, or that the model cannot tell. */
     public static final String UNKNOWN = "unknown";
 
     /** The name of the fact for the order of a page's folio. */
@@ -55,7 +55,9 @@ public record Answer(List<Map<String, List<String>>> calls) {
             mte-tagged resident mapcount node
             """.split("\\s+"));
 
-    /** The names of the facts of a page's swap slot. A kernel has them only if the test mentions one of them. */
+    /**
+     * The names of the facts of a page's swap slot. A real kernel reports them only if the test mentions one of them.
+     */
     public static final String SAVED_TAGS = "saved-tags", SWAP_COUNT = "swap-count";
 
     /** The names of the facts that a call shows even if the test does not ask for them. A killed call shows none. */
@@ -65,6 +67,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
             names.add(SIGNAL);
             fieldsReadBy(call).forEach(field -> names.add(Output.lower(field)));
         } else if (call.is(Arg.VIEW, "each") || call.type() == CallType.OBSERVE && !call.has(Arg.VIEW)) {
+            // This is an observe of pages, and not of the process, the system or the file.
             names.addAll(PAGE_FACTS);
             names.addAll(List.of(SAVED_TAGS, SWAP_COUNT));
         }
@@ -104,7 +107,8 @@ public record Answer(List<Map<String, List<String>>> calls) {
     }
 
     /**
-     * The facts for which the two outcomes have different values on some page. An unknown value differs from nothing.
+     * The facts for which the two outcomes have different values on some page. An unknown value matches any value, and
+     * a fact that only one outcome has is ignored.
      */
     private Set<Fact> differencesFrom(Answer other) {
         Set<Fact> differences = new LinkedHashSet<>();
@@ -123,6 +127,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
         return differences;
     }
 
+    /** What the call reads: a granule's data, its tag, both or neither. */
     private static List<Content.Field> fieldsReadBy(Call call) {
         return Stream.of(Content.Field.values()).filter(call.type()::reads).toList();
     }

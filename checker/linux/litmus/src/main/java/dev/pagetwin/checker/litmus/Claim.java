@@ -16,10 +16,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * An assertion about the outcomes of a litmus test, such as {@code require n=1 5:tag=3 5:!cont}. That line says: in the
  * cases where the variable {@code n} is 1, call 5 must show the tag 3 and no contiguous bit.
  *
- * <p>{@code require} is the {@link Kind}, {@code n=1} is a limit, and the other two words are {@link Term}s.
- * {@link ClaimCheck} checks a claim against all cases of a test. A <em>case</em> is the test's program for one value of
- * each variable. A <em>fact</em> is something that a call shows, such as {@code 5:tag}, and an <em>outcome</em> has the
- * facts of one run.
+ * <p>{@code require} is the {@link Kind}, {@code n=1} is a <em>limit</em> that selects cases, and the other two words
+ * are {@link Term}s. {@link ClaimCheck} checks a claim against all cases of a test. A <em>case</em> is the test's
+ * program for one value of each variable. A <em>fact</em> is something that a call shows, such as {@code 5:tag}, and an
+ * <em>outcome</em> has the facts of one run.
  *
  * @param line the claim's line in the file, from 1
  * @param text the line as it was written
@@ -136,6 +136,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
      */
     public boolean covers(Litmus.Case testCase) {
         return testCase.isWithin(limits)
+                // placeOf() gives the index of a call in the case's program, or NO_CALL if the case lacks the call.
                 && facts().stream().allMatch(fact -> testCase.choice().placeOf(fact.call()) != Program.NO_CALL);
     }
 
@@ -149,6 +150,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         };
     }
 
+    /** Whether an outcome matches all terms. The terms are grouped by call, since each call has its own pages. */
     private boolean matches(Litmus.Case testCase, Answer outcome) {
         Map<Integer, List<Term>> byCall = terms.stream().collect(Collectors.groupingBy(term -> term.fact.call()));
         return byCall.values().stream().allMatch(callTerms -> matchTogether(callTerms, testCase, outcome));
@@ -159,6 +161,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
      * true of every page. For the other kinds, one page is enough.
      */
     private boolean matchTogether(List<Term> callTerms, Litmus.Case testCase, Answer outcome) {
+        // A fact has one value for each page, or a single value if all are equal. So take the longest list.
         int pages = 0;
         for (Term term : callTerms) {
             for (Fact fact : term.facts()) {

@@ -23,8 +23,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>An <em>outcome</em> ({@link Answer}) is what the calls of one run have shown. A <em>case</em> is the test's
  * program for one value of each variable. The <em>base</em> is the kernel without the patch.
  *
- * <p>The numbers of runs differ even between equivalent builds. So a patch is compared with its base only by the set of
- * outcomes of each case.
+ * <p>How often an outcome occurs depends on timing, and differs even between equivalent builds. So a patch is compared
+ * with its base only by the set of outcomes of each case.
  *
  * @param base the unpatched kernel, or null
  */
@@ -38,7 +38,7 @@ public record OutcomeTable<C extends Column>(
         PATCH("only with the patch"),
         /** The outcome has unknown values, and it matches an outcome of another column in all known values. */
         PARTLY_KNOWN("agrees with another row as far as it is known"),
-        /** Linux shows the outcome, and the reference forbids it. */
+        /** A real kernel shows the outcome, but pagetwin's model does not allow it. */
         GAP("a gap in pagetwin's model");
 
         final String text;
@@ -89,8 +89,8 @@ public record OutcomeTable<C extends Column>(
             for (Answer outcome : outcomes) {
                 List<Boolean> seenBy =
                         columns.stream().map(runs -> runs.count(outcome) > 0).toList();
-                // Pick the release that a design's column names, if any. All other columns give the empty string, which
-                // sorts first.
+                // releaseOf() names a Linux release if the column has this outcome only as that release, and is
+                // otherwise empty. The empty string sorts first, so max() finds a named release if there is one.
                 String release = columns.stream()
                         .map(runs -> runs.releaseOf(outcome))
                         .max(Comparator.naturalOrder())
@@ -102,6 +102,7 @@ public record OutcomeTable<C extends Column>(
         return rows;
     }
 
+    /** The remark for an outcome of a case: whether only the base or only the patched kernel has the outcome. */
     private Side side(Litmus.Case testCase, Answer outcome) {
         if (!isCompared(testCase)
                 || columns().stream().allMatch(column -> column.runsOf(testCase).has(outcome))) {
@@ -110,7 +111,11 @@ public record OutcomeTable<C extends Column>(
         return tested.runsOf(testCase).has(outcome) ? Side.PATCH : Side.BASE;
     }
 
-    /** Whether a difference between the two kernels in this case must be caused by the patch. */
+    /**
+     * Whether a case is compared with the base, because any difference must be caused by the patch. That needs complete
+     * runs on both kernels. It also needs a case whose outcomes do not depend on the build ({@code comparable}), and do
+     * not vary by chance ({@code isNoisy}).
+     */
     private boolean isCompared(Litmus.Case testCase) {
         Column unpatched = base;
         return unpatched != null
@@ -157,7 +162,10 @@ public record OutcomeTable<C extends Column>(
         return String.join(", ", parts);
     }
 
-    /** The exemptions from the TLB maintenance rules that the patched kernel needs, and its base does not. */
+    /**
+     * The exemptions that the patched kernel needs, and its base does not. An {@link Exemption} is a reason why code
+     * that seems to break a rule of TLB maintenance is still accepted. Empty unless every case is compared.
+     */
     private List<Exemption> newExemptions() {
         Column unpatched = base;
         if (unpatched == null || uncompared() > 0) {

@@ -82,6 +82,7 @@ public record Clang(Path clang, Path linker) {
         arguments.addAll(List.of("-g", "-S", source.toString(), "-o", assembly.toString()));
         run(clang, arguments, object);
         try {
+            // mark() inserts a probe for each line of the original file that the assembly has code for.
             int lineCount = (int) Files.readString(original, StandardCharsets.ISO_8859_1)
                     .lines()
                     .count();
@@ -89,6 +90,7 @@ public record Clang(Path clang, Path linker) {
         } catch (IOException e) {
             throw new SourceException(assembly + ": " + e.getMessage());
         }
+        // The assembler needs only the options that describe the target.
         List<String> targetOptions = options.stream()
                 .filter(option -> option.matches("--target=.*|-m.*"))
                 .toList();
@@ -98,7 +100,8 @@ public record Clang(Path clang, Path linker) {
     }
 
     /**
-     * Compiles a file to LLVM IR, preserving inline assembly for other architectures.
+     * Compiles a file to LLVM IR, and writes that to {@code text}. The IR keeps any inline assembly, even if it is for
+     * another architecture, so that the caller can replace it.
      *
      * @throws SourceException if the file does not compile, with clang's diagnostics
      */
@@ -143,11 +146,13 @@ public record Clang(Path clang, Path linker) {
     public List<String> missing(Path source, List<String> options, Path scratch) throws SourceException {
         List<String> arguments = new ArrayList<>(options);
         Path list = scratch.resolve("headers");
+        // -M lists the included headers, -MG allows missing ones, and -MF names the output file.
         arguments.addAll(List.of(
                 "-M", "-MG", "-MF", list.toString(), source.toAbsolutePath().toString()));
         run(clang, arguments, list);
         try {
-            // The output is a make rule. Headers that were found have absolute paths, and missing headers do not.
+            // The output is a make rule, whose words are separated by white space and backslashes. Headers that were
+            // found have absolute paths, and missing headers do not.
             return Stream.of(Files.readString(list).split("[\\s\\\\]+"))
                     .filter(name -> name.endsWith(".h") && !name.startsWith("/"))
                     .toList();

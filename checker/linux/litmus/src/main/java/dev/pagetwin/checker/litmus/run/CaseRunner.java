@@ -28,7 +28,10 @@ import java.util.Set;
  * When a budget of work is used up, the rest are left out, and the result says so.
  */
 public final class CaseRunner {
-    /** The budget of a case: no further run starts after this many steps, each weighted by the size of the machine. */
+    /**
+     * The budget of work for one case. Each step costs {@link #BASE_WORK} plus the size of the machine. No further run
+     * starts once the budget is used up.
+     */
     private static final long MOST_WORK = 30_000_000;
 
     /**
@@ -37,7 +40,7 @@ public final class CaseRunner {
      */
     private static final int LEAST_RUNS = 16;
 
-    /** What a step costs on the smallest machine. */
+    /** The part of a step's cost that does not depend on the size of the machine. */
     private static final int BASE_WORK = 100;
 
     /**
@@ -46,9 +49,14 @@ public final class CaseRunner {
      */
     private static final int MOST_ENTRIES_COMPARED = 1000;
 
+    /** The most steps (operations of the specification) in one run. A case with a longer run is not supported. */
     private static final int MOST_STEPS = 200_000;
 
-    /** What the runs of one case have found so far. {@link CaseResult} explains the fields. */
+    /**
+     * What the runs of one case have found so far: the runs with each outcome, the first run with each kind of failure,
+     * and the limits that were met. A limit is a known difference between the model and Linux, and is stored with the
+     * names of the facts that it has made unknown.
+     */
     private static final class Findings {
         final Map<Answer, CaseResult.Runs> outcomes = new LinkedHashMap<>();
         final Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
@@ -89,6 +97,7 @@ public final class CaseRunner {
      */
     public CaseResult run(Litmus test, Litmus.Case testCase) {
         try {
+            // Throws ModelLacks if the case uses something that the model does not support.
             CaseLimits.check(testCase);
             Bounds bounds = CaseBounds.fitting(testCase.program(), design);
             return explore(test, testCase, bounds);
@@ -113,6 +122,7 @@ public final class CaseRunner {
                     result.failures().get(0).bounds(), result.failures().get(0).ops());
         }
         for (Map.Entry<Answer, CaseResult.Runs> runs : result.outcomes().entrySet()) {
+            // asWritten() renumbers the outcome's calls as in the test's file. witness() is a run with that outcome.
             if (!test.rulesOut(testCase, testCase.choice().asWritten(runs.getKey()))) {
                 return runs.getValue().witness();
             }
@@ -120,7 +130,10 @@ public final class CaseRunner {
         throw new Unsupported(test.name() + ": no run of its first case meets the assumptions");
     }
 
-    /** Makes runs until {@link Decisions} has no more, or the budget is used up. */
+    /**
+     * Makes runs until all ways through the case have been tried, or the budget is used up. {@link Decisions} remembers
+     * the choices of earlier runs, and steers each new run along a way that has not been tried.
+     */
     private CaseResult explore(Litmus test, Litmus.Case testCase, Bounds bounds) throws ModelLacks, NotApplicable {
         Findings findings = new Findings();
         Decisions decisions = new Decisions();
@@ -143,6 +156,7 @@ public final class CaseRunner {
                 // Throwing would report the case as skipped, and hide the failures of earlier runs. Just stop.
                 break;
             }
+            // Null unless the design has differed from the specification.
             Divergence divergence = run.divergence();
             if (divergence != null) {
                 findings.addFailure(new CaseResult.FailedRun(bounds, run.ops(), divergence));
@@ -151,6 +165,7 @@ public final class CaseRunner {
             }
             work += (1L + run.ops().size()) * (BASE_WORK + ModelSize.entries(bounds));
         }
+        // The notes name the test's settings that have had no effect in any run.
         List<String> notes = findings.outcomes.isEmpty() ? List.of() : effects.notes(testCase.injected());
         return new CaseResult(
                 /* skipReason= */ null,
@@ -165,7 +180,8 @@ public final class CaseRunner {
 
     private LiveRun boot(Bounds bounds) throws NotApplicable {
         LiveRun run = LiveRun.boot(bounds, design, compare).withShortcuts().limitedTo(MOST_STEPS);
-        // No run reaches MOST_STEPS steps, so that interval turns the comparison after each step off.
+        // On a large machine, compare only every MOST_STEPS steps. No run is longer than that, so this turns the
+        // comparison after each step off.
         return ModelSize.entries(bounds) > MOST_ENTRIES_COMPARED ? run.compareEvery(MOST_STEPS) : run;
     }
 

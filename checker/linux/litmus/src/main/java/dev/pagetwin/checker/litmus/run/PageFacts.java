@@ -24,9 +24,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * as {@code dirty=yes}. On a real kernel the same facts come from the PTE, from pagemap and from
  * {@code /proc/kpageflags}.
  *
- * <p>The bits of a PTE are read from the design's own page tables, and all else from the specification's state. A fact
- * that the model cannot tell is left out, and so is unknown. That applies to {@code young}, since the model's fork and
- * swapoff do not age PTEs, and to the LRU flags once a VMA is locked.
+ * <p>The bits of a PTE are read from the page tables of the design (the implementation under test), and all else from
+ * the specification's state. A fact that the model cannot tell is left out, and so is unknown. That applies to
+ * {@code young}, since the model's fork and swapoff do not age PTEs, and to the LRU flags once a VMA is locked.
  */
 final class PageFacts {
     /** The bit number of each fact in a present PTE, which the implementation encodes as arm64 does. */
@@ -36,6 +36,7 @@ final class PageFacts {
     /** The model lacks every call and setting that would make one of these facts true. */
     private static final List<String> ALWAYS_FALSE = List.of("guard", "uffd-wp", "soft-dirty", "huge", "hwpoison");
 
+    /** The facts that are flags of a physical page. */
     private static final List<String> PAGE_FLAGS = List.of(
             "locked",
             "dirty",
@@ -57,7 +58,9 @@ final class PageFacts {
     /** The implementation's raw values. A PTE's key is its process and its address, separated by a space. */
     private final Map<String, Long> encodedPtes;
 
+    /** Whether any process has a locked VMA. The flags {@code mlocked} and {@code unevictable} are then unknown. */
     private final boolean hasMlocked;
+    /** Says which release of Linux the run imitates. */
     private final Choosing choosing;
 
     PageFacts(LiveRun run, MmId mm, HardwareDirtyBits dirtyBits, Choosing choosing) {
@@ -77,11 +80,12 @@ final class PageFacts {
         Offset offset = m.offset(mm, va);
         Pfn page = m.mm(mm).page(va);
         SlotId slot = pte instanceof Pte.Swap entry ? entry.slot() : null;
-        // Find the page and the swap slot behind the address. For unmapped shmem, the page cache has them.
+        // Find the page and the swap slot behind the address. For shmem without a PTE, ask the page cache.
         if (pte == null && offset != null) {
             page = m.file().resident(offset);
             slot = m.file().swapped(offset);
         }
+        // A page in swap may also be in the swap cache, and a resident page may also have a slot.
         if (slot != null) {
             page = m.cachedAt(slot);
         } else if (page != null) {
@@ -115,6 +119,7 @@ final class PageFacts {
         facts.put("file", flag(pte != null && m.offset(mm, va) != null));
         facts.put("exclusive", flag(pte instanceof Pte.Present entry && seemsExclusive(va, entry.page())));
         facts.put("zero", flag(pte instanceof Pte.Zero));
+        // "young" is known only without a present PTE.
         if (!present) {
             facts.put("young", Answer.NO);
         } else if (dirtyBits.lacksSoftwareBit(m, mm, va)) {
@@ -127,8 +132,9 @@ final class PageFacts {
     private boolean seemsExclusive(Va va, Pfn page) {
         boolean pageIsExclusive = m.mappings(page) == 1;
         boolean headIsExclusive = m.mm(mm).pmdMapped(va) ? m.mappings(m.head(page)) == 1 : pageIsExclusive;
-        // isRecent() forces the run to pick a release, so ask it only if the answer matters.
-        return pageIsExclusive != headIsExclusive && choosing.isRecent() ? headIsExclusive : pageIsExclusive;
+        // isRecent() is true for 7.3. Asking forces the run to pick a release, so ask only if the answer matters.
+        boolean goesByHead = pageIsExclusive != headIsExclusive && choosing.isRecent();
+        return goesByHead ? headIsExclusive : pageIsExclusive;
     }
 
     /** The facts of an address that has no page frame of its own: it is empty, in swap, or maps the zero page. */

@@ -10,7 +10,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** One system call or memory access with its arguments, such as {@code munmap mm=A va=2 len=4}. Immutable. */
+/**
+ * One system call or memory access with its arguments, such as {@code munmap mm=A va=2 len=4}. Immutable.
+ *
+ * <p>Each {@link Arg} has an integer value, and its least value is its default. Some values also have names, such as
+ * {@code ro} for {@code prot}. {@code mm} is the calling process, {@code va} is the number of the first page, and
+ * {@code len} is the number of pages. A <em>granule</em> is the part of a page that has one MTE tag.
+ */
 public final class Call {
     private static final int[] DEFAULTS =
             Stream.of(Arg.values()).mapToInt(Arg::min).toArray();
@@ -70,11 +76,12 @@ public final class Call {
         return get(arg) != arg.min();
     }
 
-    /** The value of an argument as a counterexample spells it. */
+    /** The value of an argument as a program writes it: its name, or else its number. */
     public String word(Arg arg) {
         return arg.text(get(arg));
     }
 
+    /** Whether an argument has the value with this name, as in {@code is(Arg.PROT, "ro")}. */
     public boolean is(Arg arg, String word) {
         return get(arg) == arg.parse(word);
     }
@@ -135,9 +142,10 @@ public final class Call {
     public int written(int i, int granule) {
         boolean tags = type.takes(Arg.TAG);
         int first = get(tags ? Arg.TAG : Arg.DATA) + (has(Arg.VARY) ? i : 0);
-        // Adding granule / 16 keeps the tags of a page from repeating every 16 granules.
+        // There are 16 tags. Adding granule / 16 keeps the tags of a page from repeating every 16 granules.
         int step = is(Arg.VARY, "by-granule") ? granule + granule / Content.TAGS : 0;
-        // TORN is the first byte value that a test cannot write: it stands for mixed bytes.
+        // Wrap around at the number of tags, or at the number of bytes that a test can write. TORN is the first byte
+        // value beyond these, and stands for mixed bytes.
         return (first + step) % (tags ? Content.TAGS : Content.TORN);
     }
 
@@ -157,7 +165,7 @@ public final class Call {
         return Math.max(Math.max(va(), get(Arg.OFF)) + len(), destination().end());
     }
 
-    /** The pages that the call moves to. */
+    /** The range to which a call such as mremap moves its pages, with the size after growing or shrinking. */
     public Range destination() {
         return new Range(mm(), get(Arg.TO), len() + get(Arg.GROW) - get(Arg.SHRINK));
     }

@@ -178,7 +178,7 @@ final class Saves implements AutoCloseable {
             } else if (!Files.isDirectory(path)) {
                 files.add(path);
             } else if (tree == null) {
-                // In a build directory, watch just one file that stands for the whole build.
+                // In a build directory, watch only the kernel image.
                 files.add(path.resolve(BuiltKernel.BUILT));
             } else {
                 files.addAll(patchesBelow(path));

@@ -27,7 +27,7 @@ public final class Lexer {
 
     private final String source;
 
-    /** A copy of {@link #source}. Without the JVM's optimising compiler, an array is faster to read than a string. */
+    /** A copy of {@link #source} as an array, which is faster to read until the JVM has optimised this code. */
     private final char[] chars;
 
     private Kind kind = Kind.NEWLINE;
@@ -62,6 +62,7 @@ public final class Lexer {
             return false;
         }
         char first = chars[start];
+        // Assume one character of punctuation. The cases below change that.
         kind = Kind.PUNCTUATION;
         end = start + 1;
         if (isWordPart(first)) {
@@ -163,7 +164,7 @@ public final class Lexer {
             } else if (c == '\n') {
                 return;
             } else if (c == '\\') {
-                at++;
+                at++; // skip the escaped character
             }
         }
     }
