@@ -15,8 +15,8 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Recognizes a command line in the syntax of version 3.0, and tells the user what to type now. {@link Main} asks before
- * it runs a command.
+ * Recognizes a command line in the syntax of version 3.0, and tells the user what to type now. {@link Main} calls
+ * {@link #error} before it runs a command.
  *
  * <p>pagetwin has two programs. The first tests the Java model. The second, {@code pagetwin linux}, tests Linux's own
  * code. In version 3.0 there was a single program, so most changes move a command to the second program:
@@ -26,15 +26,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * pagetwin run a.steps         is now   pagetwin replay a.steps
  * </pre>
  *
- * <p>picocli no longer knows the old options, so this class splits the command line itself.
+ * <p>The command line parser (picocli) no longer knows the old options, so this class splits the command line itself.
+ *
+ * <p>Two kinds of input file matter here. A <em>step file</em> ({@code .steps}) lists steps of the Java model. A
+ * <em>litmus test</em> ({@code .litmus}) is a short program of system calls for a real kernel.
  */
 final class OldSpellings {
     /** The first word of the second program's commands. */
     static final String SECOND_PROGRAM = "linux";
 
     /**
-     * The footer of the help if the jar lacks the second program. The advice still works in a checkout, because the
-     * launcher script there builds the second program on first use.
+     * The footer of the help if the jar lacks the second program. In a checkout of the repository,
+     * {@code pagetwin linux --help} works even then, because the launcher script builds the second program on first
+     * use.
      */
     static final String POINTER = "To test Linux's own code, see pagetwin linux --help.";
 
@@ -48,7 +52,10 @@ final class OldSpellings {
      */
     private static final Set<String> SPLIT_COMMANDS = Set.of("check", "explore", "replay", "shrink", "show", "list");
 
-    /** The options that only the second program has, with or without {@code =value}. */
+    /**
+     * The options that only the second program has, with or without {@code =value}. {@code LLVM=1} counts as an option,
+     * although it is written like a variable of make.
+     */
     private static final Pattern MOVED_OPTIONS = Pattern.compile("LLVM=.*|--(linux|tree|kernel|source|patch|c|modules"
             + "|append|set|cache|mirror|allow-expired|no-sandbox|config|llvm|debug|lockdep|no-lockdep|fail-under|lcov"
             + "|no-functional-change|fail-fast|strategy|run|resume|state|trace|gdb|before|debug-info)(=.*)?");
@@ -59,12 +66,15 @@ final class OldSpellings {
 
     /**
      * In version 3.0, {@code review} could run these patch series on a kernel. Each series now has a directory of
-     * litmus tests (short programs of system calls) instead.
+     * litmus tests instead.
      */
     private static final Set<String> REVIEWS_WITH_LITMUS_TESTS = Set.of("adi", "mte-2020", "contpte");
 
-    /** The options of version 3.0 that take no value. The word after any other option is its value. */
-    private static final Pattern FLAGS = Pattern.compile("--(json|quiet|verbose|stack-trace|help|version|bisect|strict"
+    /**
+     * The options of version 3.0 that do not take the next word as their value: the flags, and any option that is
+     * written as {@code --name=value}.
+     */
+    private static final Pattern OPTIONS_WITHOUT_SEPARATE_VALUE = Pattern.compile("--(json|quiet|verbose|stack-trace|help|version|bisect|strict"
             + "|serve|exhaustive|watch|spec-only|posted|policies|trace|gdb|debug|lockdep|no-lockdep|no-functional-change"
             + "|fail-fast|no-sandbox|allow-expired)|.*=.*");
 
@@ -91,7 +101,7 @@ final class OldSpellings {
     /** Whether the word at this index is neither an option nor an option's value. */
     private static boolean isOperand(List<String> args, int index) {
         String previous = index == 0 ? "" : args.get(index - 1);
-        boolean isValue = previous.matches("--.+") && !FLAGS.matcher(previous).matches();
+        boolean isValue = previous.matches("--.+") && !OPTIONS_WITHOUT_SEPARATE_VALUE.matcher(previous).matches();
         return !isValue && !args.get(index).startsWith("-") && !args.get(index).startsWith("LLVM=");
     }
 
@@ -99,21 +109,23 @@ final class OldSpellings {
      * Returns an error message in two cases: the command line has the old syntax, or it needs the second program and
      * this build lacks that program. Otherwise returns null.
      *
-     * @param commands the commands that the parser has for these arguments
+     * @param commands the names of the commands that the parser knows. They include {@code linux} only if the second
+     *     program is available
      */
     static @Nullable String error(List<String> args, Set<String> commands) {
         // The command is the first operand.
-        int index = IntStream.range(0, args.size())
+        int commandIndex = IntStream.range(0, args.size())
                 .filter(i -> isOperand(args, i))
                 .findFirst()
                 .orElse(-1);
-        if (index < 0) {
+        if (commandIndex < 0) {
             return null;
         }
-        OldSpellings line = new OldSpellings(args, index);
+        OldSpellings line = new OldSpellings(args, commandIndex);
         if (line.topic().equals(SECOND_PROGRAM) && !commands.contains(SECOND_PROGRAM)) {
             return "linux: this build lacks the second program; it needs a checkout with checker/linux, or the release archive";
         }
+        // The two kinds of file now go to different programs, so no single command can be suggested.
         if (Set.of("run", "replay").contains(line.command)
                 && line.hasFile(StepFile.EXTENSION)
                 && line.hasFile(".litmus")) {
@@ -145,15 +157,20 @@ final class OldSpellings {
                 .filter(REVIEWS_WITH_LITMUS_TESTS::contains)
                 .findFirst()
                 .orElse(null);
+        // A moved option shows that the user wants a real kernel. Without such an option, the user wants the model.
         if (command.equals("run") && hasFile(StepFile.EXTENSION) && !hasMovedOption()) {
+            // "run a.steps" is now "replay a.steps".
             words.add("replay");
         } else if (command.equals("review") && series != null && hasMovedOption()) {
             words.addAll(List.of(SECOND_PROGRAM, "run"));
+            // "review SERIES" on a kernel is now a run of the litmus tests of that series.
             rest.remove(series);
             rest.add("checker/linux/counterexamples/litmus/" + series);
         } else if (command.equals("run") && hasFile(StepFile.EXTENSION)) {
+            // "run a.steps" on a kernel is now "linux replay a.steps".
             words.addAll(List.of(SECOND_PROGRAM, "replay"));
         } else if (command.equals("replay") && hasFile(".litmus")) {
+            // "replay a.litmus" is now "linux run a.litmus".
             words.addAll(List.of(SECOND_PROGRAM, "run"));
         } else if (hasMovedToSecondProgram()) {
             words.addAll(List.of(SECOND_PROGRAM, command));
@@ -161,6 +178,7 @@ final class OldSpellings {
             words.add(command);
         }
         if (words.contains(SECOND_PROGRAM)) {
+            // --trace has no replacement.
             rest.remove("--trace");
             rest.replaceAll(OldSpellings::currentArgument);
         }
@@ -168,6 +186,7 @@ final class OldSpellings {
         return words;
     }
 
+    /** Whether the command keeps its name, but must now be preceded by {@code linux}. */
     private boolean hasMovedToSecondProgram() {
         if (MOVED_COMMANDS.contains(topic())) {
             return true;
@@ -187,8 +206,8 @@ final class OldSpellings {
 
     /**
      * Whether there is exactly one input, and it is a kernel's counterexample, which has system calls in place of model
-     * steps. With several inputs, {@code replay} just skips such a file. Only a regular file is inspected, since
-     * reading a pipe would consume it.
+     * steps. With several inputs, the command line is still valid, since {@code replay} just skips a kernel's
+     * counterexample. Only a regular file is inspected, since reading a pipe would consume it.
      */
     private boolean hasOnlyCounterexampleOfKernel() {
         if (operands.size() != 1) {
@@ -197,7 +216,8 @@ final class OldSpellings {
         try {
             Path file = CexFiles.named(Path.of(operands.get(0)));
             return Files.isRegularFile(file) && CexFiles.input(file).hasSystemCalls();
-        } catch (BadInput | InvalidPathException reportedByTheCommand) {
+        } catch (BadInput | InvalidPathException e) {
+            // The command itself will report the bad file when it runs.
             return false;
         }
     }
@@ -223,6 +243,7 @@ final class OldSpellings {
      */
     private static String currentArgument(String argument) {
         String[] optionAndValue = argument.split("=", 2);
+        // For --name=value, translate the name and the value separately.
         if (argument.startsWith("--") && optionAndValue.length == 2) {
             return currentArgument(optionAndValue[0]) + "=" + currentArgument(optionAndValue[1]);
         }
@@ -234,6 +255,8 @@ final class OldSpellings {
 
     /** Quotes a word for the shell, if it has special characters. */
     private static String quoted(String word) {
-        return word.matches("[\\w./=+,:@-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+        boolean needsNoQuotes = word.matches("[\\w./=+,:@-]+");
+        // Inside single quotes, a single quote is written by closing the quotes, escaping it, and reopening them.
+        return needsNoQuotes ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 }

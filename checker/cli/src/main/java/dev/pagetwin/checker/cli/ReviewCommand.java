@@ -36,7 +36,8 @@ import picocli.CommandLine.Parameters;
 
 /**
  * {@code pagetwin review}: answers the questions that reviewers asked about a Linux patch series, using a model of that
- * series. An answer is a counterexample, or a search that found none. Each answer is printed as soon as it is known. A
+ * series. A question asks whether something can go wrong. The answer is either a counterexample, which is a run in
+ * which it does go wrong, or a search that has found no such run. Each answer is printed as soon as it is known. A
  * <em>design</em> is a Java implementation of the series, of a fix for it, or of an alternative. A <em>preset</em> is a
  * named size of the model. <em>Tag storage</em> is the memory that holds arm64's memory tags (MTE); it is reserved in
  * blocks.
@@ -45,8 +46,10 @@ import picocli.CommandLine.Parameters;
  * <ul>
  *   <li>Most series have a {@link Review}, which lists the questions and the designs. Each question is asked about the
  *       series and about its fixes.
- *   <li>{@code review tag-storage} checks the reservation of tag blocks, and a race of mprotect with migration.
- *   <li>{@code review tag-storage --policies} compares allocation policies on the same workloads.
+ *   <li>{@code review tag-storage} checks whether that series reserves the blocks of tag storage that a page needs. It
+ *       also searches a race of mprotect with migration.
+ *   <li>{@code review tag-storage --policies} compares policies for allocating pages and their tag storage, by
+ *       simulating each policy on the same workloads.
  * </ul>
  */
 @CommandLine.Command(
@@ -68,7 +71,7 @@ final class ReviewCommand extends Command {
             arity = "1",
             completionCandidates = Names.OfSeries.class,
             description = "The patch series: adi, mte-2020, contpte or tag-storage.")
-    private String name = "";
+    private String seriesName = "";
 
     @Option(names = "--out", paramLabel = "DIR", description = "Write the counterexample of each question here.")
     private @Nullable Path out;
@@ -85,24 +88,26 @@ final class ReviewCommand extends Command {
     /** @throws BadInput if the series is unknown, an option does not apply, or a file cannot be written */
     @Override
     public Integer call() {
-        boolean comparesPolicies = policies.wanted(name);
+        boolean comparesPolicies = policies.wanted(seriesName);
         if (!comparesPolicies) {
+            // reject throws if the user has given one of these options. Its first argument says when they do not apply.
             reject("without --policies", "--pages", "--ratio", "--block", "--ticks", "--seed");
         }
-        boolean isTagStorage = name.equals(BlockReservation.NAME);
+        boolean isTagStorage = seriesName.equals(BlockReservation.NAME);
         if (isTagStorage) {
             return reviewTagStorage();
         }
-        Review found = Review.named(name);
-        if (found == null) {
+        Review fullReview = Review.named(seriesName);
+        if (fullReview == null) {
             List<String> known = Names.seriesNames();
-            throw BadInput.unknown("review", name, "one of " + String.join(", ", known), known, "help review");
+            throw BadInput.unknown("review", seriesName, "one of " + String.join(", ", known), known, "help review");
         }
         // --posted leaves out the alternative designs.
-        Review review = posted ? found.withoutOthers() : found;
+        Review review = posted ? fullReview.withoutOthers() : fullReview;
         if (out != null) {
             Output.checkWritable(out);
         }
+        // Let Ctrl-C set the flag stop() instead of ending the JVM, so that the answers so far are reported.
         pollsStop();
         ReviewReport report;
         try (ProgressReporter reporter = progressReporter("review")) {
@@ -113,8 +118,8 @@ final class ReviewCommand extends Command {
 
     /** Runs {@code review tag-storage}, and returns the exit code. */
     private int reviewTagStorage() {
-        reject("with " + name + ", which has no other designs to leave out", "--posted");
-        if (policies.wanted(name)) {
+        reject("with " + seriesName + ", which has no other designs to leave out", "--posted");
+        if (policies.wanted(seriesName)) {
             reject("with --policies", "--out");
             return comparePolicies();
         }
@@ -129,9 +134,11 @@ final class ReviewCommand extends Command {
         TagStorageReport report = new TagStorageReport(questions, grid, /* race= */ List.of(), /* interrupted= */ false);
         try (ProgressReporter reporter = progressReporter("review")) {
             show(report.reservationLines(paint()), reporter);
-            List<CopyRace> race = CopyRace.answers(new Answers(question -> explore(question, reporter), stop()));
+            // The second part: mprotect tags a page while it migrates to a frame without tag storage. Each way to
+            // handle that race is searched.
+            List<CopyRace> race = CopyRace.answers(newAnswers(reporter));
             race.forEach(row -> writeCounterexample(row.answer()));
-            report = new TagStorageReport(questions, grid, race, stop().requested());
+            report = new TagStorageReport(questions, grid, race, /* interrupted= */ stop().requested());
             show(report.raceLines(paint()), reporter);
         }
         return printVerdict(report::json, report.sentence(), report.verdict());
@@ -144,6 +151,7 @@ final class ReviewCommand extends Command {
         PoliciesReport report = new PoliciesReport(new PolicyComparison(policies.size(), policies.seed(), List.of()));
         try (ProgressReporter reporter = progressReporter("review")) {
             show(report.introduction(), reporter);
+            // Run the simulations. The lambda prints the results of each workload as soon as they are known.
             report = new PoliciesReport(PolicyComparison.of(
                     policies.size(),
                     policies.seed(),
@@ -156,7 +164,10 @@ final class ReviewCommand extends Command {
         return printVerdict(report::json, report.sentence(), report.verdict());
     }
 
-    /** Prints a part of the text report at once. */
+    /**
+     * Prints a part of the text report immediately, after erasing the progress line. Prints nothing with {@code --json}
+     * or {@code --quiet}.
+     */
     private void show(List<String> lines, ProgressReporter reporter) {
         if (!json && !root().quiet()) {
             reporter.clear();
@@ -183,34 +194,39 @@ final class ReviewCommand extends Command {
      * Each fix that reviewers proposed follows. The alternative designs are checked last.
      */
     private ReviewReport answerAndPrint(Review review, ProgressReporter reporter) {
-        Answers answers = new Answers(question -> explore(question, reporter), stop());
+        Answers answers = newAnswers(reporter);
         show(List.of(paint().strong(review.series().name() + ", as posted:")), reporter);
+        // The lambda is called for each concern that a reviewer has raised, as soon as its answer is known.
         List<Answer> seriesAnswers = answers.answerAll(review, review.series(), (concern, answer) -> {
             writeCounterexample(answer);
-            show(concern.question(), answer, reporter);
+            showAnswer(concern.question(), answer, reporter);
         });
-        // A note on the answers that were obtained with a fixed series, and not with the series as posted.
-        showUnlessInterrupted(ReviewReport.rest(review, "PASS"), reporter);
+        // Some questions are answered with the series' known bugs fixed, and not with the series as posted. Print a
+        // footnote that says which.
+        List<String> footnote = ReviewReport.rest(review, /* pass= */ "PASS");
+        showUnlessInterrupted(footnote, reporter);
         List<List<Answer>> proposals = new ArrayList<>();
         for (Design design : review.proposals()) {
             showUnlessInterrupted(List.of("", paint().strong(design.name() + ", proposed in the review:")), reporter);
             proposals.add(
-                    answers.answerAll(review, design, (concern, answer) -> show(concern.question(), answer, reporter)));
+                    answers.answerAll(review, design, (concern, answer) -> showAnswer(concern.question(), answer, reporter)));
         }
+        // An alternative is not asked the questions one by one. It is checked in each preset that a question uses.
         List<List<Answer>> alternatives = new ArrayList<>();
         for (Design design : review.others()) {
             showUnlessInterrupted(
                     List.of("", paint().strong(design.name() + ", in the presets of these questions:")), reporter);
             alternatives.add(answers.checkAlternative(
-                    review, design, answer -> show(answer.preset().name(), answer, reporter)));
+                    review, design, answer -> showAnswer(answer.preset().name(), answer, reporter)));
         }
         return new ReviewReport(review, seriesAnswers, proposals, alternatives, stop().requested());
     }
 
     /** Prints the answer to one question, or the result for one preset. */
-    private void show(String subject, Answer answer, ProgressReporter reporter) {
+    private void showAnswer(String subject, Answer answer, ProgressReporter reporter) {
         // A search that Ctrl-C cut short has no answer to print. The verdict line counts such questions.
-        if (!stop().requested() || answer.counterexample() != null || answer.complete()) {
+        boolean isConclusive = answer.counterexample() != null || answer.complete();
+        if (!stop().requested() || isConclusive) {
             show(ReviewReport.lines(subject, answer, paint()), reporter);
         }
     }
@@ -221,11 +237,16 @@ final class ReviewCommand extends Command {
         }
     }
 
+    /** Creates the object that answers questions: from a committed counterexample, or else by {@link #explore}. */
+    private Answers newAnswers(ProgressReporter reporter) {
+        return new Answers(question -> explore(question, reporter), stop());
+    }
+
     /** Answers a question by exhaustive search. */
     private ExplorationResult explore(Question question, Progress reporter) {
-        String name = question.preset().name();
+        String presetName = question.preset().name();
         Options options =
-                Options.defaults().withStop(stop()).withObserver(progress -> Explorer.show(name, progress, reporter));
+                Options.defaults().withStop(stop()).withObserver(progress -> Explorer.show(presetName, progress, reporter));
         return Exploration.of(question, options);
     }
 

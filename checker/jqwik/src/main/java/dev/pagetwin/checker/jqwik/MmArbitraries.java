@@ -37,12 +37,18 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.Tuple.Tuple2;
 
 /**
- * The random generators, which jqwik calls arbitraries, behind {@link MmActions}. They draw the machine of a chain, and
- * operations and addresses that fit the current state. A method returns an empty {@code Optional} if the state offers
- * nothing to draw. An operation is enabled if the specification's guard accepts it.
+ * The random generators, which jqwik calls arbitraries, behind {@link MmActions}. They draw the machine on which a
+ * chain (a random sequence of actions) runs. They also draw operations and addresses that fit the specification's
+ * current state, the {@code Machine m}. A method returns an empty {@code Optional} if the state offers nothing to draw.
  *
- * <p>Dependent draws avoid {@link Arbitrary#flatMap}, which works only in jqwik's own threads. A chain must also run in
- * the watchdog's thread, or from {@code sample()}.
+ * <p>An <em>operation</em> is one kernel step with all its arguments, and its <em>kind</em> is the step without the
+ * arguments. An operation's <em>guard</em> returns the reason why the operation is rejected in a state, or null. If it
+ * returns null, the operation is <em>enabled</em>. A <em>preset</em> is a named machine size with a set of operations,
+ * and a <em>design</em> is the implementation under test.
+ *
+ * <p>Where one draw depends on another, the usual tool is {@link Arbitrary#flatMap}. This class avoids it, since it
+ * works only in jqwik's own threads. A chain must also run in the thread that watches for hangs, and outside a
+ * property.
  */
 final class MmArbitraries {
     /**
@@ -52,8 +58,8 @@ final class MmArbitraries {
     private static final int SUCCESSES_PER_FAILURE = 5;
 
     /**
-     * A racing access comes before the step's nth access to the PTE. This is the largest n, as few steps make more
-     * accesses.
+     * In a race, another CPU uses a PTE just before the step's nth access to that PTE. This is the largest n that is
+     * drawn, since few steps access a PTE more often.
      */
     private static final int MAX_PTE_ACCESSES = 4;
 
@@ -63,39 +69,46 @@ final class MmArbitraries {
     /** Caches all operations of each preset, with one inner list for each kind. Listing them is slow. */
     private static final Map<Preset, List<List<Op>>> OPS_BY_PRESET = new ConcurrentHashMap<>();
 
+    /** Whether the preset lets another CPU use a PTE in the middle of a step. */
     private final boolean hasRaces;
 
     /**
      * The operations to draw from, in groups with a weight each. A kind of operation has up to two groups: its ordinary
      * operations, and its operations that inject a failure.
      */
-    private final List<Tuple2<Integer, List<Op>>> kinds = new ArrayList<>();
+    private final List<Tuple2<Integer, List<Op>>> weightedGroups = new ArrayList<>();
 
     /** A load or store, which may first have to fault its page in. */
     record Access(MmId mm, Va va, Op op) {}
 
     MmArbitraries(Preset preset, Predicate<Op> allowed) {
         hasRaces = preset.hasRaces();
-        for (List<Op> kind : OPS_BY_PRESET.computeIfAbsent(preset, Preset::alphabet)) {
-            addKind(
+        // The alphabet of a preset is all its operations, with one list for each kind.
+        for (List<Op> opsOfKind : OPS_BY_PRESET.computeIfAbsent(preset, Preset::alphabet)) {
+            addGroup(
                     SUCCESSES_PER_FAILURE,
-                    kind.stream()
+                    opsOfKind.stream()
                             .filter(allowed.and(op -> !Weights.injectsFailure(op)))
                             .toList());
-            addKind(
+            addGroup(
                     /* factor= */ 1,
-                    kind.stream().filter(allowed.and(Weights::injectsFailure)).toList());
+                    opsOfKind.stream().filter(allowed.and(Weights::injectsFailure)).toList());
         }
     }
 
     /**
-     * Draws a preset, which is a named machine size with a set of operations. Each preset starts with
-     * {@link #PRESET_WEIGHT}. For each operation, the same amount is then shared out among the small presets that have
-     * this operation. A preset with a rare operation thus comes up often enough. If the design only stores the tags of
-     * swapped-out pages, the weight of presets that swap is doubled.
+     * Draws a preset. The weights make sure that a preset with a rare operation comes up often enough:
+     *
+     * <ol>
+     *   <li>Each preset starts with a weight of 100 ({@link #PRESET_WEIGHT}).
+     *   <li>Each kind of operation adds another 100, divided evenly among the tiny presets (the presets that are small
+     *       enough for an exhaustive search) that have this kind. If four tiny presets have mremap, for example, each
+     *       of them gains 25.
+     *   <li>If the design only stores the tags of swapped-out pages, the weight of each preset that swaps is doubled.
+     * </ol>
      */
     static Arbitrary<Preset> presets(List<Preset> presets, Design design) {
-        Map<String, Long> smallPresetsByOperation = presets.stream()
+        Map<String, Long> tinyPresetCountByOperation = presets.stream()
                 .filter(Preset::isTiny)
                 .flatMap(preset -> preset.operations().stream())
                 .collect(Collectors.groupingBy(Function.identity(), Collectors.counting()));
@@ -104,7 +117,7 @@ final class MmArbitraries {
             long weight = PRESET_WEIGHT;
             if (preset.isTiny()) {
                 weight += preset.operations().stream()
-                        .mapToLong(name -> PRESET_WEIGHT / smallPresetsByOperation.getOrDefault(name, 1L))
+                        .mapToLong(name -> PRESET_WEIGHT / tinyPresetCountByOperation.getOrDefault(name, 1L))
                         .sum();
             }
             if (design.isStore() && preset.swapsOut()) {
@@ -116,7 +129,8 @@ final class MmArbitraries {
     }
 
     /**
-     * The machines of a preset for a design: with more or fewer granules and tags, and on each of the design's CPUs.
+     * Draws a variant of a preset. Variants differ in the number of granules (the tagged units of a page) and of tag
+     * values. If the CPU model matters to the variant and is not prescribed, one of the design's CPU models is drawn.
      */
     static Arbitrary<Preset> variants(Preset preset, Design design) {
         return Combinators.combine(
@@ -124,9 +138,10 @@ final class MmArbitraries {
                 .as((variant, cpu) -> variant.runsOnAnyCpu() ? variant.on(cpu) : variant);
     }
 
-    private void addKind(int factor, List<Op> ops) {
+    /** Adds a group of operations of one kind, unless it is empty. Its weight is the kind's weight times the factor. */
+    private void addGroup(int factor, List<Op> ops) {
         if (!ops.isEmpty()) {
-            kinds.add(Tuple.of(factor * Weights.of(Ops.kindOf(ops.get(0))), ops));
+            weightedGroups.add(Tuple.of(factor * Weights.of(Ops.kindOf(ops.get(0))), ops));
         }
     }
 
@@ -136,15 +151,17 @@ final class MmArbitraries {
      */
     private Optional<Arbitrary<Op>> ops(Predicate<Op> condition) {
         // get2() is the list of operations in a (weight, operations) pair.
-        if (kinds.stream().noneMatch(kind -> kind.get2().stream().anyMatch(condition))) {
+        boolean hasMatch = weightedGroups.stream().anyMatch(group -> group.get2().stream().anyMatch(condition));
+        if (!hasMatch) {
             return Optional.empty();
         }
-        // The filter may retry without limit, since some kind is known to match. The index is drawn before the number
-        // of matches is known, so it is a large number that is reduced with % afterwards.
-        Arbitrary<List<Op>> kind = Arbitraries.frequency(kinds)
-                .filter(Integer.MAX_VALUE, ops -> ops.stream().anyMatch(condition));
+        // Draw groups until a group has a match. The filter may retry without limit, since such a group exists.
+        Arbitrary<List<Op>> matchingGroup = Arbitraries.frequency(weightedGroups)
+                .filter(/* maxMisses= */ Integer.MAX_VALUE, ops -> ops.stream().anyMatch(condition));
+        // The index is drawn before the number of matches is known. So draw a large number, and reduce it with %.
+        Arbitrary<Integer> anyIndex = between(0, Integer.MAX_VALUE);
         return Optional.of(
-                Combinators.combine(kind, between(0, Integer.MAX_VALUE)).as((ops, index) -> {
+                Combinators.combine(matchingGroup, anyIndex).as((ops, index) -> {
                     List<Op> matching = ops.stream().filter(condition).toList();
                     return matching.get(index % matching.size());
                 }));
@@ -154,26 +171,32 @@ final class MmArbitraries {
         return ops(op -> op.guard(m) == null);
     }
 
-    /** Rejected operations, for a reason with at least this {@link Weights#interest}. */
+    /**
+     * Draws an operation that the specification rejects. {@link Weights#interest} ranks the reasons for a rejection by
+     * how much they are worth testing, and the operation's reason must rank at least {@code minInterest}.
+     */
     Optional<Arbitrary<Op>> rejectedOps(Machine m, int minInterest) {
         return ops(op -> Weights.interest(op.guard(m)) >= minInterest);
     }
 
-    /** An enabled operation, with another CPU's access to a present PTE at some moment of it. */
+    /** Draws an enabled operation together with a race: another CPU uses a present PTE during the operation. */
     Optional<Arbitrary<Raced>> racedOps(Machine m) {
-        Optional<Arbitrary<Address>> present =
+        Optional<Arbitrary<Address>> mappedAddresses =
                 addresses(m, at -> hasRaces && m.mm(at.mm()).present(at.va()) != null);
-        if (present.isEmpty()) {
+        if (mappedAddresses.isEmpty()) {
             return Optional.empty();
         }
-        // A race just before a write finds the most bugs: it makes every earlier read of the PTE stale.
+        // In three of four cases, the race comes just before the step writes the PTE. That finds the most bugs, since
+        // it makes every earlier read of the PTE stale.
         Arbitrary<Boolean> beforeWrite = Arbitraries.frequency(Tuple.of(3, true), Tuple.of(1, false));
-        Arbitrary<PteRace> races = Combinators.combine(present.get(), beforeWrite, between(1, MAX_PTE_ACCESSES))
-                .as((at, isWrite, number) -> new PteRace(accessTo(m, at), at.mm(), at.va(), isWrite, number));
+        Arbitrary<PteRace> races = Combinators.combine(mappedAddresses.get(), beforeWrite, between(1, MAX_PTE_ACCESSES))
+                .as((at, isBeforeWrite, accessNumber) -> new PteRace(accessTo(m, at), at.mm(), at.va(), isBeforeWrite, accessNumber));
         return enabledOps(m).map(ops -> Combinators.combine(ops, races).as(Raced::new));
     }
 
-    /** An enabled operation, in which the first or the second trylock fails. */
+    /**
+     * Draws an enabled operation in which the design's first or second trylock fails, as if another CPU held the lock.
+     */
     Optional<Arbitrary<Raced>> opsWithBusyLock(Machine m) {
         return enabledOps(m)
                 .map(ops -> Combinators.combine(ops, Arbitraries.of(1, 2))
@@ -182,7 +205,8 @@ final class MmArbitraries {
 
     /**
      * Chooses the other CPU's access so that it changes the PTE if possible: a store makes a clean PTE dirty, and a
-     * load makes an old PTE young. For any other PTE, the access is a read by GUP-fast.
+     * load makes an old PTE young. For any other PTE, the access is a read by GUP-fast, which walks the page table
+     * without locks.
      */
     private static RacingAccess accessTo(Machine m, Address at) {
         Pte.Present pte = m.mm(at.mm()).presentAt(at.va());
@@ -198,15 +222,17 @@ final class MmArbitraries {
      */
     Optional<Arbitrary<Access>> tagStores(Machine m) {
         Arbitrary<Integer> granules = between(0, m.bounds().granules() - 1);
-        Arbitrary<Integer> tags =
-                between(Math.min(1, m.bounds().tags() - 1), m.bounds().tags() - 1);
+        int highestTag = m.bounds().tags() - 1;
+        Arbitrary<Integer> tags = between(Math.min(1, highestTag), highestTag);
+        Arbitrary<Boolean> isHeap = Arbitraries.of(true, false);
         return addresses(m, at -> vma(m, at).mte() && vma(m, at).prot().writable())
-                .map(addresses -> Combinators.combine(addresses, granules, tags, Arbitraries.of(true, false))
+                .map(addresses -> Combinators.combine(addresses, granules, tags, isHeap)
                         .as(MmArbitraries::tagStore));
     }
 
     private static Access tagStore(Address at, int granule, int tag, boolean isHeap) {
-        // For a heap, the drawn granule only serves to choose the number of objects in the page.
+        // Stg, named after arm64's instruction, stores the tag of one granule. TagHeap divides the page into objects
+        // and tags each object. There, the drawn granule only serves to choose the number of objects, at least two.
         Op store = isHeap && granule > 0
                 ? new TagHeap(at.mm(), at.va(), /* objects= */ granule + 1, tag)
                 : new Stg(at.mm(), at.va(), granule, tag);
@@ -215,9 +241,10 @@ final class MmArbitraries {
 
     /** Draws a store of data. The value is the highest possible, so that it differs from the zero of a new page. */
     Optional<Arbitrary<Access>> dataStores(Machine m) {
+        int highestValue = m.bounds().data() - 1;
         return addresses(m, at -> vma(m, at).prot().writable())
                 .map(addresses -> addresses.map(
-                        at -> access(at, new Store(at.mm(), at.va(), m.bounds().data() - 1))));
+                        at -> access(at, new Store(at.mm(), at.va(), highestValue))));
     }
 
     /** Draws a load from a readable address that has no present PTE. */
@@ -232,7 +259,7 @@ final class MmArbitraries {
                 .as(Op.Alloc::new);
     }
 
-    /** The matching addresses that lie in a VMA. */
+    /** Draws an address of any process that lies in a VMA and meets the condition. */
     static Optional<Arbitrary<Address>> addresses(Machine m, Predicate<Address> condition) {
         List<Address> matching = new ArrayList<>();
         m.mms().forEach((mm, space) -> space.vmas().keys().forEach(va -> matching.add(new Address(mm, va))));
@@ -240,6 +267,7 @@ final class MmArbitraries {
         return matching.isEmpty() ? Optional.empty() : Optional.of(Arbitraries.of(matching));
     }
 
+    /** Draws an integer uniformly. By default, jqwik would prefer small values. */
     static Arbitrary<Integer> between(int min, int max) {
         return Arbitraries.integers().between(min, max).withDistribution(RandomDistribution.uniform());
     }

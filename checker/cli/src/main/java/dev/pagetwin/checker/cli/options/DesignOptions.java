@@ -68,15 +68,18 @@ public final class DesignOptions {
         return List.copyOf(names);
     }
 
-    /** The single value of {@code --design}, or the name of the reference implementation if there is none. */
-    private String name() {
+    /**
+     * The single value of {@code --design}, or the name of pagetwin's own reference implementation if the option is
+     * missing.
+     */
+    private String singleName() {
         if (names.size() > 1) {
             throw new BadInput("--design: is given " + names.size() + " times, but this command takes one design");
         }
         return names.isEmpty() ? Designs.reference().name() : names.get(0);
     }
 
-    /** One of the options that were given, for an error message. */
+    /** The name of an option that the user has given, for an error message. Call this only if {@link #given}. */
     public String option() {
         return names.isEmpty() ? "--classpath" : "--design";
     }
@@ -89,6 +92,7 @@ public final class DesignOptions {
         return DesignSource.isNamedBy(designName);
     }
 
+    /** The jars and directories of all {@code --classpath} options. */
     private List<Path> classpathEntries() {
         return classpath.stream()
                 .flatMap(text -> ClassPath.parse(text).stream())
@@ -101,7 +105,7 @@ public final class DesignOptions {
      * @throws BadInput if the options conflict, or the design is unknown or cannot be loaded
      */
     public Design design() {
-        return load(name());
+        return load(singleName());
     }
 
     /**
@@ -133,14 +137,15 @@ public final class DesignOptions {
         if (builtIn != null) {
             return builtIn;
         }
-        // A name without a dot is not a Java file, and is probably a misspelt built-in design.
+        // A name without a dot is not a Java file, and without a class path it is hardly a class. So report it as a
+        // misspelt built-in design.
         if (classpath.isEmpty() && !designName.contains(".")) {
             throw BadInput.unknown(
                     "--design", designName, "a design, a .java file or a class", Names.designs(), "list designs");
         }
         try {
             UserDesign design = isJavaFile(designName)
-                    ? UserDesign.load(source(designName), DesignSource.parametersIn(designName))
+                    ? UserDesign.load(compiledSource(designName), DesignSource.parametersIn(designName))
                     : UserDesign.load(designName, classpathEntries());
             loaded.add(design);
             return design;
@@ -150,36 +155,41 @@ public final class DesignOptions {
     }
 
     /** Returns the compiled Java file that a value of {@code --design} names, and compiles it on first use. */
-    private DesignSource source(String design) {
+    private DesignSource compiledSource(String design) {
         return compiled.computeIfAbsent(
-                DesignSource.fileIn(design), file -> DesignSource.compile(file, classpathEntries(), directory -> {}));
+                DesignSource.fileIn(design), file -> DesignSource.compile(file, classpathEntries(), /* searched= */ directory -> {}));
     }
 
-    /** The value of {@code --design}, with the name of the compiled class in place of a Java file. */
+    /**
+     * The value of {@code --design}, with the name of the compiled class in place of a Java file. For example,
+     * {@code Pool.java(8)} becomes {@code example.Pool(8)}.
+     */
     private String className() {
-        String design = name();
-        return isJavaFile(design) ? source(design).className() + DesignSource.parametersIn(design) : design;
+        String design = singleName();
+        return isJavaFile(design) ? compiledSource(design).className() + DesignSource.parametersIn(design) : design;
     }
 
     /** The class path from which the design can be loaded, including the output of the compiler. */
     private List<Path> runtimeClasspath() {
-        return isJavaFile(name()) ? source(name()).classpath() : classpathEntries();
+        return isJavaFile(singleName()) ? compiledSource(singleName()).classpath() : classpathEntries();
     }
 
     /**
-     * Compiles the design now, if it is a Java file. Shows "compiling" and then "loading" as progress.
+     * Compiles the design now, if it is a Java file. Shows "compiling" as progress. It then shows "loading", although
+     * it loads nothing itself, since the caller loads the design next.
      *
-     * @param searched gets each directory in which the compiler looks for sources, before any of its files is read
+     * @param searched gets each directory in which the compiler looks for sources, before any file in that directory is
+     *     read
      * @throws BadInput if the file cannot be compiled
      */
     public void compile(Progress progress, Consumer<Path> searched) {
-        if (isJavaFile(name())) {
-            Path file = DesignSource.fileIn(name());
+        if (isJavaFile(singleName())) {
+            Path file = DesignSource.fileIn(singleName());
             progress.at("compiling " + file, /* done= */ 0, /* total= */ 0);
             compiled.computeIfAbsent(file, key -> DesignSource.compile(file, classpathEntries(), searched));
         }
         if (!names.isEmpty()) {
-            progress.at("loading " + name(), /* done= */ 0, /* total= */ 0);
+            progress.at("loading " + singleName(), /* done= */ 0, /* total= */ 0);
         }
     }
 
@@ -200,7 +210,8 @@ public final class DesignOptions {
     }
 
     /**
-     * The paths for {@code --watch}: the Java file, and the entries of the class path, which need not exist yet.
+     * The paths that {@code --watch} observes, to run the command again when they change. These are the Java file and
+     * the entries of the class path. An entry need not exist yet.
      *
      * @throws BadInput if the options name no files that could change, or name a Java file that could not be compiled
      *     whatever its text is
@@ -208,10 +219,10 @@ public final class DesignOptions {
     public List<Path> watchedPaths() {
         List<Path> paths = new ArrayList<>();
         classpath.forEach(text -> paths.addAll(ClassPath.places(text)));
-        if (isJavaFile(name())) {
-            DesignSource.requireCompilable(DesignSource.fileIn(name()));
-            paths.add(DesignSource.fileIn(name()));
-        } else if (classpath.isEmpty() || isBuiltIn(name())) {
+        if (isJavaFile(singleName())) {
+            DesignSource.requireCompilable(DesignSource.fileIn(singleName()));
+            paths.add(DesignSource.fileIn(singleName()));
+        } else if (classpath.isEmpty() || isBuiltIn(singleName())) {
             throw new BadInput(
                     "--watch: has no files to watch; add --design FILE.java, or --design CLASS and --classpath");
         }
@@ -224,14 +235,14 @@ public final class DesignOptions {
      * replay the debugger would stop during loading, and not in the steps of interest. See {@link Rehearsal}.
      */
     public void rehearse(List<Path> files) {
-        if (names.size() == 1 && !isBuiltIn(name())) {
+        if (names.size() == 1 && !isBuiltIn(singleName())) {
             Rehearsal.of(() -> UserDesign.uninspected(className(), runtimeClasspath(), /* testLoader= */ null), files);
         }
     }
 
     /**
-     * Sends the design to a cluster's workers, and returns the handle for searches there. Returns null without a
-     * cluster.
+     * Sends the design's classes to the worker processes of a cluster, and returns the handle with which searches run
+     * on those workers. Returns null if {@code cluster} is null, which means that the search runs locally.
      */
     public @Nullable Remote on(@Nullable SearchCluster cluster, Compare compare) {
         if (cluster == null) {
@@ -240,6 +251,8 @@ public final class DesignOptions {
         List<String> paths = runtimeClasspath().stream()
                 .map(path -> path.toAbsolutePath().toString())
                 .toList();
-        return new Remote(cluster, new DesignName(/* bug= */ null, className(), paths, compare).shippedTo(cluster));
+        // A DesignName has all that a worker needs to load the design itself.
+        DesignName localName = new DesignName(/* bug= */ null, className(), paths, compare);
+        return new Remote(cluster, localName.shippedTo(cluster));
     }
 }

@@ -28,12 +28,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * The options for reports and exit codes, which all commands with a verdict share. Such a command passes its work to
- * {@link #run}, which:
+ * The options for reports and exit codes, which all commands with a verdict (PASS, FAIL or INCONCLUSIVE) share. Such a
+ * command passes its work to {@link #run}, which:
  * <ol>
- *   <li>checks that the outputs are writable, and reads the baseline, a file that lists known failures;
+ *   <li>checks that the outputs are writable, and reads the baseline, a file that lists known failures, which are then
+ *       accepted;
  *   <li>runs the work with a progress display, and marks the known failures in its result;
- *   <li>writes the report files, and the baseline if it is new;
+ *   <li>writes the report files, and records this run's failures as the baseline if that file does not exist yet;
  *   <li>prints the result, and returns the exit code.
  * </ol>
  */
@@ -65,17 +66,18 @@ public final class Reports {
     private @Nullable Path html;
 
     /**
-     * Forwards progress to the display, and prints a verdict that is known before the work ends, such as a failure that
-     * is still being shrunk. That verdict goes to stderr, since stdout may be JSON.
+     * Forwards progress to the display. Also prints a verdict that is known before the work ends. For example, a search
+     * knows that it has failed while it is still shortening the counterexample. An early verdict goes to stderr, since
+     * stdout may be JSON.
      */
-    private static final class EarlyVerdict implements Progress {
+    private static final class EarlyVerdictPrinter implements Progress {
         private final ProgressReporter display;
         private final PrintWriter err;
 
         /** Whether an early verdict has been printed. */
-        private boolean printed;
+        private boolean hasPrintedVerdict;
 
-        EarlyVerdict(ProgressReporter display, PrintWriter err) {
+        EarlyVerdictPrinter(ProgressReporter display, PrintWriter err) {
             this.display = display;
             this.err = err;
         }
@@ -92,7 +94,7 @@ public final class Reports {
 
         @Override
         public void decided(String verdict) {
-            printed = true;
+            hasPrintedVerdict = true;
             display.clear();
             err.println(Output.oneLine(verdict));
             err.flush();
@@ -129,29 +131,34 @@ public final class Reports {
         checkWritable(out);
         String name = command.name();
         Baseline knownFailures = baseline == null ? Baseline.NONE : command.readBaseline(baseline);
+        // A baseline is "recording" if its file does not exist yet, so that this run is to write it.
         boolean isNewBaseline = knownFailures.recording();
         if (bisect && isNewBaseline) {
             throw new BadInput("--baseline " + baseline + ": no such file; record it before --bisect");
         }
         RunContext context;
         RunResult result;
-        boolean cutShort;
+        boolean wasInterrupted;
         try (ProgressReporter display = command.progressReporter(name)) {
-            EarlyVerdict progress = new EarlyVerdict(display, command.err());
+            EarlyVerdictPrinter progress = new EarlyVerdictPrinter(display, command.err());
+            Path outputDirectory = out == null ? Path.of("") : out;
+            boolean wantsHtml = html != null;
             context = new RunContext(
                     budget,
                     seed,
                     threads,
-                    out == null ? Path.of("") : out,
-                    html != null,
+                    outputDirectory,
+                    wantsHtml,
                     progress,
                     command.stop(),
                     knownFailures,
-                    // Collects the errors of files that cannot be written.
+                    // The top-level command keeps a list of the errors of files that could not be written.
                     command.root().unwritten()::add);
-            result = knownFailures.apply(runCatchingReferenceBugs(work, context));
-            // Once a verdict has been printed, Ctrl-C does not take it back.
-            cutShort = context.stop().requested() && !progress.printed;
+            RunResult rawResult = runCatchingReferenceBugs(work, context);
+            // Mark the failures that the baseline lists as known.
+            result = knownFailures.apply(rawResult);
+            // A Ctrl-C after an early verdict does not count as an interruption, since that verdict still stands.
+            wasInterrupted = context.stop().requested() && !progress.hasPrintedVerdict;
         } catch (BadInput | Unsupported e) {
             if (!bisect) {
                 throw e;
@@ -162,9 +169,10 @@ public final class Reports {
                     .forEach(line -> command.err().println("pagetwin: " + Output.oneLine(line)));
             return ExitCode.BISECT_SKIP;
         }
-        RunReport report = new RunReport(name, cutShort ? result.interrupted() : result);
-        write(report, context);
-        if (!cutShort) {
+        RunReport report = new RunReport(name, wasInterrupted ? result.interrupted() : result);
+        writeReports(report, context);
+        // An interrupted run may have missed failures, so it must not become the baseline.
+        if (!wasInterrupted) {
             recordBaseline(command, result, context);
         }
         print(command, report);
@@ -176,12 +184,19 @@ public final class Reports {
         return bisect && untested ? ExitCode.BISECT_SKIP : code;
     }
 
-    /** Runs the work. If it stops at a bug in the reference implementation, that bug becomes the run's result. */
+    /**
+     * Runs the work. The work may stop because pagetwin's own reference implementation fails, and not the user's code.
+     * That failure is then reported as the run's result, with its counterexample.
+     */
     private static RunResult runCatchingReferenceBugs(Function<RunContext, RunResult> work, RunContext context) {
         return ImplementationBugs.reportedBy(() -> work.apply(context), Failures.writer(context), context);
     }
 
-    /** @throws BadInput if {@code out}, or the place of a report, is not writable */
+    /**
+     * Checks in advance that the output directory and all requested report files can be written.
+     *
+     * @throws BadInput if {@code out}, or the place of a report, is not writable
+     */
     public void checkWritable(@Nullable Path out) {
         if (out != null) {
             Output.checkWritable(out);
@@ -193,24 +208,26 @@ public final class Reports {
         Output.checkFile("--ktap", ktap);
         Output.checkFile("--sarif", sarif);
         Path file = baseline;
+        // An existing baseline is only read, so it need not be writable.
         if (file != null && !Files.isRegularFile(file)) {
             Output.checkFile("--baseline", file);
         }
     }
 
     /** Writes each report file that an option asks for. */
-    private void write(RunReport report, RunContext context) {
+    private void writeReports(RunReport report, RunContext context) {
         String suite = "pagetwin " + report.command();
         List<TestResult> tests = report.result().tests();
-        write(junit, () -> JunitXml.of(suite, tests), context);
-        write(ktap, () -> Ktap.of(tests), context);
-        write(sarif, () -> Json.text(Sarif.of(suite, tests)) + "\n", context);
+        writeIfRequested(junit, () -> JunitXml.of(suite, tests), context);
+        writeIfRequested(ktap, () -> Ktap.of(tests), context);
+        writeIfRequested(sarif, () -> Json.text(Sarif.of(suite, tests)) + "\n", context);
         if (html != null) {
             report.writeHtml(html, context);
         }
     }
 
-    private static void write(@Nullable Path file, Supplier<String> text, RunContext context) {
+    /** Writes one report. The file is null if its option was not given. */
+    private static void writeIfRequested(@Nullable Path file, Supplier<String> text, RunContext context) {
         if (file != null) {
             context.tryWrite(() -> Output.write(file, text.get()));
         }
@@ -220,7 +237,11 @@ public final class Reports {
     private void recordBaseline(Command command, RunResult result, RunContext context) {
         Path file = baseline;
         boolean isNewBaseline = context.baseline().recording();
-        if (file != null && isNewBaseline && context.tryWrite(() -> Baseline.write(file, result))) {
+        if (file == null || !isNewBaseline) {
+            return;
+        }
+        boolean wasWritten = context.tryWrite(() -> Baseline.write(file, result));
+        if (wasWritten) {
             command.err().println(file + ": new baseline written; every failure of this run counts as known");
         }
     }
@@ -231,6 +252,7 @@ public final class Reports {
             command.printJson(report.json());
             return;
         }
+        // command.paint() adds the terminal's colours. root() is the top-level command, which has --quiet.
         if (command.listsEveryTest()) {
             command.print(report.listing(command.paint(), command.root().quiet()));
         } else if (!command.root().quiet()) {
@@ -238,6 +260,8 @@ public final class Reports {
         }
         Verdict verdict = report.result().verdict();
         String lastLine = Output.oneLine(report.result().lastLine());
+        // conclude wraps a long last line. If the run has a separate report of all its tests, the last line is printed
+        // without wrapping.
         if (report.result().hasCompleteReport()) {
             command.out().println(command.paint().verdict(verdict, lastLine));
         } else {

@@ -30,27 +30,33 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * What {@code show --serve} opens in the browser: the design, the size of the modelled machine, and the initial steps.
- * The command line fixes these, and requests can only choose other steps.
+ * A step is one operation of the modelled kernel. The command line fixes the design and the machine. The browser's
+ * requests can only choose other steps.
  *
  * @param design the implementation under test
  * @param bug the id of the design's seeded bug (a deliberate mistake), or null
  * @param compare how the design is compared with the specification
  * @param bounds the size of the machine
  * @param steps the steps that are shown at first
- * @param moves the actions that are available besides single steps
+ * @param moves the sequences of steps, such as whole system calls, that the user can take with one click
  */
 public record Opening(
         Design design, @Nullable String bug, Compare compare, Bounds bounds, List<Op> steps, Moves moves) {
-    private static final int MOST_STEPS = 1_000;
+    /** The most steps of a run, however small the machine is. */
+    private static final int MAX_STEPS = 1_000;
 
     /**
      * The web page holds the state after each step. This is the most PTEs, frames and swap slots that those states may
      * have in total.
      */
-    private static final int MOST_ENTRIES = 150_000;
+    private static final int MAX_ENTRIES = 150_000;
 
-    /** Small enough to read, with room for three processes, a shmem file and folios of four pages. */
-    private static final Bounds EMPTY_MACHINE = new Bounds(
+    /**
+     * The machine for a start without a file. It is small enough to read. It has three processes ({@code mms}) with
+     * twelve virtual pages ({@code vas}) each, folios of up to four pages (order 2), and a shmem file of two pages
+     * (offsets). A page has two memory tags ({@code granules}). A tag and a page's data have 16 possible values each.
+     */
+    private static final Bounds DEFAULT_MACHINE = new Bounds(
                     /* mms= */ 3,
                     /* vas= */ 12,
                     /* pages= */ 24,
@@ -62,7 +68,7 @@ public record Opening(
             .withOrder(2)
             .withOffsets(2);
 
-    /** The size of the empty machine's contpte blocks, in PTEs, if the design supports them. */
+    /** The number of PTEs in a contpte block of the default machine. Such PTEs are adjacent and share a TLB entry. */
     private static final int CONTPTE_BLOCK = 4;
 
     private Opening(Design design, @Nullable String bug, Compare compare, Bounds bounds, List<Op> steps) {
@@ -70,22 +76,24 @@ public record Opening(
     }
 
     /**
-     * Reads a counterexample or a step file; without a file, the machine is empty.
+     * Opens a file: either a counterexample, which records a failing run, or a step file, which a user writes by hand.
+     * Without a file, the run starts on the default machine with no steps.
      *
-     * @param selected the design that the user chose. If null, a counterexample uses its own design, and anything else
-     *     the reference
+     * @param selected the design that the user chose. If it is null, a counterexample runs on the design that it names.
+     *     Anything else then runs on pagetwin's reference implementation
      * @throws BadInput if the file is malformed, or does not suit the design
      * @throws Unsupported if the run is too long for the web page
      */
     public static Opening of(@Nullable Path file, @Nullable Design selected, Compare compare) {
         Design design = selected == null ? Designs.reference() : selected;
         if (file == null) {
-            return new Opening(design, /* bug= */ null, compare, emptyMachine(design), List.of()).validated();
+            return new Opening(design, /* bug= */ null, compare, defaultMachineFor(design), List.of()).validated();
         }
         CexFiles.Input input = CexFiles.input(file);
         requireModelSteps(input);
         boolean isStepFile = StepFileRunner.accepts(input);
         if (isStepFile) {
+            // A step file may omit arguments, so run it to learn its exact steps and its machine.
             LiveRun run =
                     TakenSteps.of(input.name(), input.bytes(), design, compare).run();
             return ofRun(new SizedRun(run.machine().bounds(), List.copyOf(run.ops())), design, compare);
@@ -105,7 +113,12 @@ public record Opening(
         return new Opening(design, bug, compare, bounds, steps, otherMoves);
     }
 
-    /** @throws BadInput if the input has system calls in place of steps */
+    /**
+     * Refuses the files that are meant for a real kernel. A litmus test and a kernel's counterexample consist of system
+     * calls, and not of steps of the model.
+     *
+     * @throws BadInput if the input has system calls in place of steps
+     */
     public static void requireModelSteps(CexFiles.Input input) {
         if (input.name().endsWith(".litmus")) {
             throw new BadInput(input.name() + ": found a litmus test, expected a counterexample or a step file");
@@ -116,10 +129,14 @@ public record Opening(
         }
     }
 
-    /** The machine for a start without a file. It has tag storage or contpte blocks if the design can use them. */
-    private static Bounds emptyMachine(Design design) {
-        Bounds basic = EMPTY_MACHINE.withProfile(design.profile(Profile.DEFAULT));
+    /**
+     * Adapts the default machine to a design. The machine gets the design's swap configuration (its profile). It also
+     * gets a region of tag storage, or contpte blocks, if the design can use them.
+     */
+    private static Bounds defaultMachineFor(Design design) {
+        Bounds basic = DEFAULT_MACHINE.withProfile(design.profile(Profile.DEFAULT));
         if (design.managesTagStorage()) {
+            // Frames 0 to 3 are the tag storage of frames 4 to 19. Each of them holds the tags of four frames.
             return basic.withRegions(List.of(new Region(
                     /* memStart= */ 4,
                     /* memPages= */ 16,
@@ -133,31 +150,26 @@ public record Opening(
         return supportsContpte ? withContpte : basic;
     }
 
+    /** Opens a counterexample on the design that the user has selected, or else on the design that the file names. */
     private static Opening ofCounterexample(CexFiles.Input input, @Nullable Design selected, Compare compare) {
         Counterexample cex = input.steps().counterexample();
         if (selected != null) {
+            // Refuse the counterexample's own design with other parameters, since it might pass for that reason alone.
             DesignField.requireSameParameters(cex, selected);
             Bounds bounds =
                     cex.bounds().withProfile(selected.profile(cex.bounds().profile()));
-            return new Opening(
-                    selected,
-                    /* bug= */ null,
-                    // A deadlock or livelock shows only under the progress check, so that mode is kept.
-                    cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare,
-                    bounds,
-                    cex.allOps());
+            // A deadlock or livelock shows only in the mode PROGRESS, so keep that mode if the counterexample has it.
+            Compare comparison = cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare;
+            // allOps() includes the final steps that read back and free all pages.
+            return new Opening(selected, /* bug= */ null, comparison, bounds, cex.allOps());
         }
         Design design = DesignTarget.designOf(cex, /* selected= */ null);
         if (design == null) {
             throw new BadInput(input.name() + ": " + DesignTarget.unknown(cex));
         }
         // Compare states rather than only results, so that a difference shows at the step that causes it.
-        return new Opening(
-                design,
-                cex.bug(),
-                cex.compare() == Compare.RESULTS ? Compare.STATE : cex.compare(),
-                cex.bounds(),
-                cex.ops());
+        Compare comparison = cex.compare() == Compare.RESULTS ? Compare.STATE : cex.compare();
+        return new Opening(design, cex.bug(), comparison, cex.bounds(), cex.ops());
     }
 
     /**
@@ -165,49 +177,54 @@ public record Opening(
      * steps that follow a failure.
      */
     private Opening validated() {
+        // The result is not needed. The call throws if the design does not suit this machine.
         boot(compare);
         if (steps.size() > mostSteps()) {
             throw new Unsupported("--serve: found " + steps.size() + " steps, expected at most " + mostSteps()
                     + " on a machine of this size");
         }
-        return new Opening(design, bug, compare, bounds, run().ops());
+        return new Opening(design, bug, compare, bounds, runInitialSteps().ops());
     }
 
     /**
-     * Returns a copy with a larger machine. A shrunk counterexample has the smallest machine that fails, which leaves
-     * the user no room to try, say, a fork. Returns this opening instead if the steps would run differently there.
+     * Returns a copy with a larger machine. A counterexample has the smallest machine on which it fails, which leaves
+     * the user no room for further steps such as a fork. The copy has room for one more process and one more folio.
+     * Returns this opening unchanged if the larger machine does not suit the design, or if the steps would run
+     * differently on it.
      */
     private Opening enlarged() {
         int folioPages = 1 << bounds.order();
+        // Add enough addresses for a folio or a contpte block, whichever is larger.
         int extraAddresses = Math.max(folioPages, bounds.contPtes());
-        int processes = bounds.mms() < EMPTY_MACHINE.mms() ? bounds.mms() + 1 : bounds.mms();
+        int processes = bounds.mms() < DEFAULT_MACHINE.mms() ? bounds.mms() + 1 : bounds.mms();
         int addresses = Math.min(Va.MAX, bounds.vas() + extraAddresses);
-        // The frames are doubled, since system calls allocate only from one NUMA node, which has half of the frames.
+        // A large machine has enough frames already. Otherwise the frames are doubled, since system calls allocate only
+        // from one NUMA node, which has half of the frames.
         int frames = ModelSize.isLarge(bounds) ? bounds.pages() : 2 * (bounds.pages() + folioPages);
         // With several swap devices, more slots would change which device a slot number belongs to.
         int slots = bounds.devices() == 1 ? Math.min(SlotId.MAX, bounds.slots() + folioPages) : bounds.slots();
-        Bounds wider = new Bounds(
+        Bounds largerBounds = new Bounds(
                 processes,
                 addresses,
                 frames,
                 slots,
                 bounds.granules(),
-                EMPTY_MACHINE.tags(),
-                EMPTY_MACHINE.data(),
+                DEFAULT_MACHINE.tags(),
+                DEFAULT_MACHINE.data(),
                 bounds.profile(),
                 bounds.offsets(),
                 bounds.order(),
                 bounds.devices(),
                 bounds.cont(),
                 bounds.regions());
-        Opening larger = new Opening(design, bug, compare, wider, steps);
-        boolean designSupportsSize = design.skipReason(wider) == null;
+        Opening larger = new Opening(design, bug, compare, largerBounds, steps);
+        boolean designSupportsSize = design.skipReason(largerBounds) == null;
         boolean fits = designSupportsSize && steps.size() < larger.mostSteps();
-        return fits && larger.run().equals(run()) ? larger : this;
+        return fits && larger.runInitialSteps().equals(runInitialSteps()) ? larger : this;
     }
 
     /** Runs the initial steps from boot, up to the first failure. */
-    private Run run() {
+    private Run runInitialSteps() {
         return Run.of(bounds, design, compare, steps);
     }
 
@@ -226,7 +243,7 @@ public record Opening(
 
     /** The length of the longest run whose states fit on the web page. */
     public static int mostSteps(Bounds bounds) {
-        return Math.min(MOST_STEPS, MOST_ENTRIES / ModelSize.entries(bounds));
+        return Math.min(MAX_STEPS, MAX_ENTRIES / ModelSize.entries(bounds));
     }
 
     /**

@@ -21,11 +21,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Helpers for files and directories: atomic replacement of a directory, temporary directories, reading and listing. */
 public final class Directories {
     /** The prefix of a directory that is being filled or deleted. */
-    private static final String UNFINISHED = ".new-";
+    private static final String UNFINISHED_PREFIX = ".new-";
 
     private Directories() {}
 
-    /** An action that may throw {@link IOException}. */
+    /** Work that writes into a directory that it is given, and may throw {@link IOException}. */
     @FunctionalInterface
     public interface Work {
         /**
@@ -38,7 +38,7 @@ public final class Directories {
 
     /**
      * Fills a temporary directory beside {@code directory} and then renames it to {@code directory}. Any old content is
-     * replaced.
+     * replaced. A reader thus never sees a half-filled directory, though the directory is missing for a moment.
      *
      * @throws SetupException if the work or the move fails with an I/O error
      */
@@ -46,13 +46,15 @@ public final class Directories {
         Path parent = parent(directory);
         try {
             Files.createDirectories(parent);
-            Path temporary = Files.createTempDirectory(parent, UNFINISHED);
+            Path temporary = Files.createTempDirectory(parent, UNFINISHED_PREFIX);
             try {
                 work.fill(temporary);
+                // A temporary directory is owner-only, so give it the permissions of its parent.
                 Files.setPosixFilePermissions(temporary, Files.getPosixFilePermissions(parent));
                 discard(directory);
                 Files.move(temporary, directory, StandardCopyOption.ATOMIC_MOVE);
             } finally {
+                // After a successful move there is nothing left to delete.
                 delete(temporary);
             }
         } catch (IOException e) {
@@ -62,10 +64,13 @@ public final class Directories {
         }
     }
 
-    /** Deletes a directory after renaming it, so that an interruption leaves no part of it under its name. */
+    /**
+     * Deletes a directory. It is first moved away, so that an interruption cannot leave a half-deleted directory under
+     * the original name.
+     */
     private static void discard(Path directory) throws IOException {
         if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
-            Path trash = Files.createTempDirectory(parent(directory), UNFINISHED);
+            Path trash = Files.createTempDirectory(parent(directory), UNFINISHED_PREFIX);
             Files.move(directory, trash.resolve("old"));
             delete(trash);
         }
@@ -78,10 +83,12 @@ public final class Directories {
     public static List<Path> unfinished(Path parent) {
         String[] names = parent.toFile().list();
         if (names == null) {
+            // The parent does not exist, or cannot be listed.
             return List.of();
         }
+        // createTempDirectory appends a random number to the prefix.
         return Stream.of(names)
-                .filter(name -> name.matches(Pattern.quote(UNFINISHED) + "\\d+"))
+                .filter(name -> name.matches(Pattern.quote(UNFINISHED_PREFIX) + "\\d+"))
                 .map(parent::resolve)
                 .toList();
     }
@@ -133,7 +140,11 @@ public final class Directories {
         return new String(bytes(file), StandardCharsets.ISO_8859_1);
     }
 
-    /** @throws SetupException if the path is the root directory */
+    /**
+     * Returns the absolute path of the directory that contains a path.
+     *
+     * @throws SetupException if the path is the root directory
+     */
     public static Path parent(Path path) {
         Path parent = path.toAbsolutePath().getParent();
         if (parent == null) {
@@ -142,13 +153,14 @@ public final class Directories {
         return parent;
     }
 
+    /** The last element of a path; empty for the root directory. */
     public static String name(Path path) {
         Path name = path.getFileName();
         return name == null ? "" : name.toString();
     }
 
     /**
-     * Deletes a directory and all in it, if it is there; links are not followed.
+     * Deletes a directory with all its contents, if it exists. Symbolic links are not followed.
      *
      * @throws IOException if an entry cannot be listed or deleted
      */
@@ -210,8 +222,8 @@ public final class Directories {
     }
 
     /**
-     * Total size in bytes of the files below a directory, which another run may be changing. Each hard link counts
-     * separately.
+     * Returns the total size in bytes of the files below a directory. Another process may be changing the directory, so
+     * a file that vanishes meanwhile is skipped. Each hard link counts separately.
      *
      * @throws UncheckedIOException if listing a directory fails partway
      */
