@@ -25,6 +25,13 @@ import java.util.List;
  * </pre>
  *
  * <p>The caller reads the name of the field and of the preset. The methods here get the {@code key=value} words.
+ * {@code words.hasKey(key)} tests whether the next word has that key, and {@code words.end()} throws if a word is left.
+ *
+ * <p>The sizes count processes ({@code mms}), pages of an address space ({@code vas}), page frames ({@code pages}),
+ * swap slots, tags per page ({@code granules}), and the values that a tag and a page's data can have. Optional sizes
+ * give the pages of the shmem file ({@code offsets}), the order of large folios, the swap devices, and the PTEs of a
+ * contpte block ({@code cont}). On a machine with dynamic tag storage, {@code regions} says which frames hold the tags
+ * of which data pages, and {@code ratio} says how many data pages share one such frame.
  */
 public final class BoundsReader {
     /**
@@ -101,7 +108,8 @@ public final class BoundsReader {
     }
 
     /**
-     * Reads the numbers of a {@code bounds} field. Each {@code number} call gives the lowest and highest legal value.
+     * Reads the numbers of a {@code bounds} field. {@code number(min, max)} parses a value, and throws if it is out of
+     * range.
      */
     static Sizes sizes(Words words) throws CexException {
         int mms = sizeValue(words, "mms").number(1, Bounds.MAX_MMS);
@@ -124,11 +132,14 @@ public final class BoundsReader {
         return words.value(SIZES, SIZES.indexOf(key));
     }
 
-    /** Slots are divided evenly between swap devices, and a folio's slots lie on one device. */
+    /**
+     * Reads the number of swap devices. Each device gets the same number of slots. That number must be a multiple of
+     * the size of a large folio, since a folio's slots lie on one device.
+     */
     private static int devices(Word word, int slots, int order) throws CexException {
         int devices = word.number(2, Math.min(slots, Bounds.MAX_DEVICES));
-        int slotsOfOneFolioPerDevice = devices << order;
-        if (slots % slotsOfOneFolioPerDevice != 0) {
+        int slotsPerFolio = 1 << order;
+        if (slots % (devices * slotsPerFolio) != 0) {
             throw word.unexpected("a number of swap devices that divides " + slots + " slots evenly");
         }
         return devices;
@@ -161,6 +172,7 @@ public final class BoundsReader {
         words.end();
         try {
             List<Region> regions = RegionText.parse(word.text(), ratio, sizes.pages());
+            // parse() returns null for wrong syntax, and throws for a region that is well-formed but impossible.
             if (regions == null) {
                 throw word.unexpected(RegionText.EXPECTED);
             }
@@ -176,15 +188,18 @@ public final class BoundsReader {
      * @throws CexException if a setting is missing or malformed
      */
     public static Profile profile(Words words) throws CexException {
+        // choice() returns the value from the array whose spelling, given by the function, equals the word. "save" says
+        // when tags are saved for swap, and "device" says whether the swap device is synchronous.
         SaveAt save = Fields.choice(profileValue(words, "save"), SaveAt.values(), ValueText::text);
         String slotCache = Fields.choice(profileValue(words, "slotcache"), new String[] {"on", "off"}, text -> text);
         Device device = Fields.choice(profileValue(words, "device"), Device.values(), ValueText::text);
+        // With "scrub", the kernel zeroes the tags of every new page.
         boolean scrub = words.hasKey("scrub");
         if (scrub) {
             // Only check the value. "on" is the only legal value, since "off" is written by leaving the key out.
             Fields.choice(profileValue(words, "scrub"), new String[] {"on"}, text -> text);
         }
-        // Any other word in this place is reported as a malformed claim=.
+        // If the next word is not cpu=, it must be claim=. An unknown word thus gets the error for a malformed claim=.
         boolean expectsClaim = words.hasMore() && !words.hasKey("cpu");
         Claim claim = expectsClaim
                 ? Fields.choice(profileValue(words, "claim"), NON_DEFAULT_CLAIMS, ValueText::text)
@@ -202,7 +217,8 @@ public final class BoundsReader {
     }
 
     /**
-     * Refuses a machine that must zero the tags of every new page, although a page may have no storage for them.
+     * Refuses a machine that has both scrub=on and regions. With scrub=on the kernel zeroes the tags of every new page,
+     * but with regions a new page may have no storage for its tags yet.
      *
      * @throws CexException at {@code place}, for such a machine
      */

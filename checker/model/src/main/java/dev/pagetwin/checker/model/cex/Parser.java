@@ -46,6 +46,11 @@ import java.util.regex.Pattern;
  *
  * <p>{@link Counterexample} says what the fields mean. {@code harm} and {@code why} are optional. {@link Printer}
  * writes the format.
+ *
+ * <p>The parser reads through three cursors. {@link Lines} moves through the lines, {@link Fields} through the fields
+ * in their fixed order, and {@link Words} through the words of one field. On each cursor, {@code next()} takes the next
+ * item. {@code end()} throws if anything is left. {@code word.unexpected(expected)} makes an error at that word, which
+ * says what was found and what was expected.
  */
 public final class Parser {
     /** Matches the {@code harm} field. The groups are the step, the violated property, and a sentence. */
@@ -66,7 +71,8 @@ public final class Parser {
     private Counterexample readFile() throws CexException {
         readVersion();
 
-        // The header. Each call on fields reads the next field. A string argument is what an error says was expected.
+        // The header. Each call of a method of "fields" reads the next field. The string argument describes the
+        // expected value, for an error message.
         String id = fields.name("an id");
         String title = fields.text("a title");
         String design = fields.design();
@@ -79,6 +85,7 @@ public final class Parser {
         List<Region> regions = BoundsReader.regions(words, sizes);
         Bounds bounds = sizes.toBounds(BoundsReader.profile(fields.next())).withRegions(regions);
         BoundsReader.requireStorageForScrub(bounds, presetWord);
+        // The fields "compare" and "verdict". choice() reads one of the given values, each spelled by the function.
         Compare compare = fields.choice(Compare.values(), ValueText::text);
         FailureClass failure = fields.choice(FailureClass.values(), FailureClass::verdict);
         List<String> broken = readBrokenProperties();
@@ -94,9 +101,11 @@ public final class Parser {
         // The footer. Any steps after the failing step lead to the harm that user space sees.
         int failingStep = readFailingStep(steps.size());
         List<Difference> differences = DifferenceReader.differences(lines);
+        // isThere() tests whether the file has the next field, which here is the optional "harm".
         boolean hasHarm = fields.isThere();
         End end = hasHarm ? new End(steps.subList(failingStep, steps.size()), readHarm(steps.size())) : null;
         boolean isAtSeparator = lines.at(Printer.RULE);
+        // Printer.RULE is the separator "---". If it comes now, the optional field "why" is absent.
         String why = isAtSeparator ? "" : fields.text("the root cause in a sentence");
         readSeparator();
         lines.end();
@@ -122,12 +131,14 @@ public final class Parser {
         String expected = "'cex " + Printer.VERSION + "', as a counterexample begins";
         Words words = lines.next(expected).words();
         Word head = words.next();
-        if (!head.is("cex") || head.at() > 0) {
+        boolean isIndented = head.at() > 0;
+        if (!head.is("cex") || isIndented) {
             throw head.unexpected(expected);
         }
         Word version = words.next();
         if (!version.is(String.valueOf(Printer.VERSION))) {
             String newest = "version " + Printer.VERSION + ", which this tool reads";
+            // isEnd() means that the line has ended, so that the version is missing.
             throw version.isEnd()
                     ? version.unexpected(newest)
                     : version.unexpected("version " + version.found(), newest);
@@ -143,6 +154,7 @@ public final class Parser {
             return List.of();
         }
         List<String> broken = new ArrayList<>();
+        // Each name but the last ends with a comma.
         while (word.text().endsWith(",")) {
             addProperty(word, word.text().substring(0, word.text().length() - 1), broken);
             word = words.next();
@@ -154,6 +166,7 @@ public final class Parser {
         return broken;
     }
 
+    /** Adds a name to {@code broken}, unless it is malformed or repeated. An error points at {@code word}. */
     private static void addProperty(Word word, String name, List<String> broken) throws CexException {
         if (!Texts.isProperty(name)) {
             throw word.unexpected("the name of a property" + (broken.isEmpty() ? ", or none" : ""));
@@ -164,6 +177,7 @@ public final class Parser {
         broken.add(name);
     }
 
+    /** Reads the {@code minimal} field. Its <i>phrase</i> is the whole value, with all its words. */
     private Minimal readMinimal() throws CexException {
         Word phrase = fields.next().phrase();
         Minimal minimal = Minimal.parse(phrase.text());
@@ -181,8 +195,8 @@ public final class Parser {
     }
 
     /**
-     * Reads the {@code diverge} field, and returns the number of the failing step. That is the last step, unless
-     * further steps lead to a {@code harm} field.
+     * Reads the {@code diverge} field, and returns the number of the failing step. Without a {@code harm} field, that
+     * must be the last step. With a {@code harm} field it may be any step, and the steps after it lead to the harm.
      */
     private int readFailingStep(int steps) throws CexException {
         Words words = fields.next();
@@ -192,6 +206,7 @@ public final class Parser {
         }
         Word number = words.next();
         boolean hasHarm = lines.hasField("harm");
+        // number() parses the word, and checks that it lies in the range.
         int failingStep = hasHarm ? number.number(1, steps) : steps;
         if (!number.is(String.valueOf(failingStep))) {
             throw number.unexpected(failingStep + ", the last step");
@@ -210,6 +225,7 @@ public final class Parser {
             throw phrase.unexpected(
                     "such as 'step " + lastStep + ", NoLostTags: the tags that A stored at v0 are lost'");
         }
+        // Refuse a value that is too long for one line.
         Fields.bounded(phrase, Texts.length(phrase.text()));
         return HarmReader.read(String.valueOf(parts.group(2)), String.valueOf(parts.group(3)));
     }

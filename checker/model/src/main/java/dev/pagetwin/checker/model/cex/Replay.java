@@ -18,7 +18,9 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Verifies that a counterexample file is still true. There are three checks:
+ * Verifies that a counterexample file is still true. The file records steps on which a buggy <em>design</em>, a scheme
+ * for managing memory tags, departs from the specification. The first such difference is the <em>divergence</em>. The
+ * <em>reference</em> design has no bug. There are three checks:
  *
  * <ol>
  *   <li>On the buggy design, the steps give the recorded results, the recorded divergence from the specification, and
@@ -44,14 +46,15 @@ public final class Replay {
     }
 
     /**
-     * Returns one line per problem, prefixed with the file name. A step is redundant if the run without it has the same
-     * failure and violates the same properties.
+     * Returns one line per problem, prefixed with the file name. For the check of minimality, a step counts as needless
+     * if the run without that step has the same kind of failure, and still violates the recorded properties.
      *
      * @param buggy the design that should fail
      * @param reference the design that should pass
      */
     public List<String> findings(CexFile file, Design buggy, Design reference) {
         Divergence recorded = file.counterexample().divergence();
+        // A FailureIdentity recognises a failure. broken() lists the names of the violated properties.
         FailureIdentity sameFailure = FailureIdentity.of(recorded).breaking(recorded.broken());
         return findings(file, buggy, reference, sameFailure);
     }
@@ -59,23 +62,23 @@ public final class Replay {
     /**
      * Returns one line per problem, for a file that was shrunk to preserve a specific failure.
      *
-     * @param keep the failure that must disappear when any step is removed
+     * @param failure the failure that must disappear when any step is removed
      */
-    public List<String> findings(CexFile file, Design buggy, Design reference, FailureIdentity keep) {
+    public List<String> findings(CexFile file, Design buggy, Design reference, FailureIdentity failure) {
         List<String> findings = new ArrayList<>();
         Counterexample cex = file.counterexample();
         checkBuggyDesign(cex, buggy, findings);
         checkReference(cex, reference, findings);
-        checkMinimality(cex, buggy, keep, findings);
+        checkMinimality(cex, buggy, failure, findings);
         return findings.stream()
                 .map(finding -> Texts.printable(file.name() + ": " + finding))
                 .toList();
     }
 
     /**
-     * Whether the steps still give the recorded results and divergence, and pass on the reference design. Nothing more
-     * can be asked of a file that an earlier version of pagetwin has written. A later version may check more
-     * properties, describe the harm in other words, or need fewer steps.
+     * Whether the steps still give the recorded results and divergence, and pass on the reference design. This is more
+     * lenient than {@link #findings}, so that it also holds for a file that an earlier version of pagetwin has written.
+     * The current version may check more properties, describe the harm in other words, or need fewer steps.
      */
     public boolean reproduces(Counterexample cex, Design buggy, Design reference) {
         Run run = runner.run(cex.bounds(), buggy, cex.compare(), cex.ops());
@@ -86,6 +89,7 @@ public final class Replay {
         if (raw == null || !findings.isEmpty()) {
             return false;
         }
+        // The file's text was sanitised and shortened. Do the same here, so that the two can be compared.
         Divergence found = Texts.clean(raw);
         Divergence recorded = cex.divergence();
         return found.failure() == recorded.failure()
@@ -104,7 +108,11 @@ public final class Replay {
                 && (recorded == null || Objects.equals(recorded, replayHarm(cex, buggy, recorded)));
     }
 
-    /** Takes the recorded steps after the divergence, and returns the harm that they do now, or null. */
+    /**
+     * Runs the recorded steps after the divergence, and returns them with the harm that they do now; null if there is
+     * no harm. An {@link End} holds such steps and their harm. If there are no steps, the harm is what the failing step
+     * itself does or risks.
+     */
     private static @Nullable End replayHarm(Counterexample cex, Design design, End recorded) {
         List<Op> ops = recorded.steps().stream().map(Step::op).toList();
         return ops.isEmpty() ? End.of(cex, design) : End.of(cex, design, ops);
@@ -112,17 +120,22 @@ public final class Replay {
 
     /**
      * Whether the properties that are violated now match the recorded properties. Normally every recorded property must
-     * still be violated. There is one exception, for a file that records only {@link DesignPromise}s, the guarantees
-     * that every design must give. A broken promise is reported only if no invariant is violated, and a later version
-     * may have more invariants. So any violated invariant matches that file too.
+     * still be violated.
+     *
+     * <p>There is one exception. A property is either an invariant, or a {@link DesignPromise}: a guarantee that every
+     * design must give. The checker reports a broken promise only if no invariant is violated. So an invariant that was
+     * added after the file was written can hide the recorded promises. A file that records only promises therefore
+     * matches any violated invariant.
      */
     static boolean stillBreaks(List<String> recorded, List<String> found) {
         List<String> promises =
                 Stream.of(DesignPromise.values()).map(DesignPromise::property).toList();
-        boolean invariantReplacesPromises = promises.containsAll(recorded) && !promises.containsAll(found);
-        return found.containsAll(recorded) || invariantReplacesPromises;
+        boolean recordsOnlyPromises = promises.containsAll(recorded);
+        boolean violatesAnInvariant = !promises.containsAll(found);
+        return found.containsAll(recorded) || (recordsOnlyPromises && violatesAnInvariant);
     }
 
+    /** Check 1: compares the run on the buggy design with the file, field by field. */
     private void checkBuggyDesign(Counterexample cex, Design design, List<String> findings) {
         Run run = runner.run(cex.bounds(), design, cex.compare(), cex.ops());
         String prefix = "on " + design.name() + ", ";
@@ -133,6 +146,7 @@ public final class Replay {
                     + cex.divergence().summary());
             return;
         }
+        // Sanitise and shorten the text, as was done for the file.
         Divergence found = Texts.clean(raw);
         Divergence expected = cex.divergence();
         reportIfDifferent(
@@ -152,6 +166,7 @@ public final class Replay {
         checkHarm(cex, design, findings);
     }
 
+    /** Describes one differing value of a divergence, or returns "none" if the divergence has fewer differences. */
     private static String difference(Divergence divergence, int index) {
         if (index >= divergence.differences().size()) {
             return "none";
@@ -166,6 +181,7 @@ public final class Replay {
         }
     }
 
+    /** Compares the specification's result of each step with the result that the file records. */
     private static void checkResults(Counterexample cex, Run run, List<String> findings) {
         List<Step> steps = cex.steps();
         for (int i = 0; i < Math.min(steps.size(), run.results().size()); i++) {
@@ -175,6 +191,7 @@ public final class Replay {
         }
     }
 
+    /** Check 2: all steps, including those after the divergence, must pass on the reference design. */
     private void checkReference(Counterexample cex, Design reference, List<String> findings) {
         List<Op> ops = cex.allOps();
         Run run = runner.run(cex.bounds(), reference, Compare.STATE, ops);
@@ -201,14 +218,16 @@ public final class Replay {
             List<Op> rest = new ArrayList<>(ops);
             rest.remove(i);
             End without = End.of(cex, design, rest);
-            if (without != null
-                    && without.harm().property().equals(recorded.harm().property())) {
+            boolean doesSameHarm = without != null
+                    && without.harm().property().equals(recorded.harm().property());
+            if (doesSameHarm) {
                 findings.add("step " + (cex.steps().size() + i + 1) + " can be dropped");
             }
         }
     }
 
-    private void checkMinimality(Counterexample cex, Design design, FailureIdentity keep, List<String> findings) {
+    /** Check 3: the file's count of steps is right, and the run no longer has the failure if any step is left out. */
+    private void checkMinimality(Counterexample cex, Design design, FailureIdentity failure, List<String> findings) {
         reportIfDifferent(
                 "the number of steps", cex.steps().size(), cex.minimal().steps(), findings);
         if (cex.minimal().claim() == Minimal.Claim.BY_HAND) {
@@ -219,7 +238,7 @@ public final class Replay {
             List<Op> rest = new ArrayList<>(cex.ops());
             rest.remove(i);
             Run withoutStep = runner.run(cex.bounds(), design, cex.compare(), rest);
-            boolean stillFails = keep.keeps(withoutStep.divergence());
+            boolean stillFails = failure.keeps(withoutStep.divergence());
             if (stillFails) {
                 findings.add("step " + (i + 1) + " can be dropped");
             }

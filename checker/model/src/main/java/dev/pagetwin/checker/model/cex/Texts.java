@@ -13,14 +13,18 @@ import java.util.regex.Pattern;
  * {@link Parser} shows an example file. The parser, the printer and {@link Counterexample} share these rules, so that
  * whatever is printed can be parsed again.
  *
- * <p>A <em>field</em> is a line with a name and a value. A <em>difference</em> is a line of the footer with three
- * <em>columns</em>: a path into the state, the specification's value, and the implementation's value.
+ * <p>A <em>field</em> is a line with a name and a value, such as the title. The <em>description</em> is a block of
+ * comment lines that start with {@code "# "}. The file ends with the <em>divergence</em>, which says how the
+ * implementation departs from the specification. The divergence lists <em>differences</em>. Each difference has three
+ * <em>columns</em>: a path that names a part of the state, the specification's value, and the implementation's value.
+ *
+ * <p>Most constants here are maximum lengths. They are named after what they limit.
  */
 public final class Texts {
     /** The longest line, in characters. */
     static final int LINE = 400;
 
-    /** The column at which the values of fields begin, from 0. */
+    /** The number of characters before a field's value: the field's name, padded with spaces. */
     static final int FIELD = 9;
 
     /**
@@ -29,16 +33,24 @@ public final class Texts {
      */
     static final String COLUMN = "    ";
 
-    /** The wrapping width, chosen to fit a terminal when quoted twice. Longer words are not split. */
+    /**
+     * The width at which text is wrapped. A line then still fits 80 columns with two quote marks of a mail in front.
+     * Longer words are not split.
+     */
     static final int WIDTH = 78;
 
     /** The longest value of a field. */
     static final int VALUE = LINE - FIELD;
 
-    /** The longest description line, without its {@code "# "}. Exceeds {@link #WIDTH} as words are not split. */
+    /**
+     * The longest description line, without its {@code "# "}. The limit is greater than {@link #WIDTH}, to leave room
+     * for a long word, which cannot be wrapped.
+     */
     static final int DESCRIPTION = 98;
 
-    /** The longest path of a difference. With two values of {@link #SIDE} characters it fills a line. */
+    /**
+     * The longest path of a difference. The path and two values of {@link #SIDE} characters still fit in {@link #LINE}.
+     */
     static final int PATH = WIDTH - 2;
 
     /** The longest value of the specification or the implementation in a difference. */
@@ -53,7 +65,9 @@ public final class Texts {
     /** The largest file: 4 MB. */
     public static final int BYTES = 1 << 22;
 
+    /** A name in kebab case, such as {@code tiny-swap}. */
     private static final Pattern KEBAB = Pattern.compile("[a-z0-9]+(?:-[a-z0-9]+)*");
+    /** Like {@link #KEBAB}, but dots may also join the parts, as in {@code linux-6.12}. */
     private static final Pattern VERSIONED = Pattern.compile("[a-z0-9]+(?:[-.][a-z0-9]+)*");
     private static final Pattern PROPERTY = Pattern.compile("[A-Z][A-Za-z0-9]*");
 
@@ -74,10 +88,12 @@ public final class Texts {
      * it.
      */
     static boolean isDesign(String text) {
+        // strip() returns the text without its parameters, and in() returns only the parameters.
         String name = DesignParameters.strip(text);
+        boolean hasParameters = !name.equals(text);
         return name.length() <= NAME
                 && VERSIONED.matcher(name).matches()
-                && (name.equals(text) || DesignParameters.isList(DesignParameters.in(text)));
+                && (!hasParameters || DesignParameters.isList(DesignParameters.in(text)));
     }
 
     /** Whether this can be the name of a checked property, such as {@code NoLostTags}. */
@@ -104,12 +120,18 @@ public final class Texts {
         return isDescription(text, longest) && !text.isEmpty() && text.charAt(0) != ' ' && !text.contains("  ");
     }
 
-    /** A description line: visible, no trailing space; it may be empty or indented. */
+    /**
+     * Whether this is a valid line of a description. It must have only visible characters, and no trailing space. It
+     * may be empty or indented.
+     */
     static boolean isDescription(String text, int longest) {
         return length(text) <= longest && text.codePoints().allMatch(Texts::isVisible) && !text.endsWith(" ");
     }
 
-    /** A column of a difference: ASCII without double spaces, which separate columns. */
+    /**
+     * Whether this is a valid column of a difference. It must be ASCII, and have no double spaces, since double spaces
+     * separate the columns.
+     */
     static boolean isColumn(String text, int longest) {
         return isText(text, longest) && isAscii(text);
     }
@@ -123,7 +145,8 @@ public final class Texts {
         List<String> description = new ArrayList<>();
         int start = 0;
         while (start < lines.size()) {
-            // An empty or indented line is a paragraph of its own.
+            // Find the end of the paragraph. Consecutive lines of running text form one paragraph. An empty or indented
+            // line is a paragraph of its own.
             int end = start + 1;
             while (end < lines.size() && isRunningText(lines.get(start)) && isRunningText(lines.get(end))) {
                 end++;
@@ -149,25 +172,32 @@ public final class Texts {
         return line.length() - line.stripLeading().length();
     }
 
+    /** Whether a line is ordinary prose, which may be joined with its neighbours: it is neither empty nor indented. */
     private static boolean isRunningText(String line) {
         return !line.isEmpty() && !line.startsWith(" ");
     }
 
-    /** Wraps text after a prefix, with a hanging indent. Words are not split. */
+    /**
+     * Wraps a text into rows of at most {@code width} characters. The first row starts with the prefix, and the other
+     * rows with as many spaces. Words are not split.
+     */
     static List<String> filled(String prefix, String text, int width) {
         List<String> rows = new ArrayList<>();
         StringBuilder row = new StringBuilder(prefix);
         int room = width - prefix.length();
+        // The characters in the current row, after its prefix.
         int used = 0;
         for (String word : text.split(" ")) {
-            if (used > 0 && used + 1 + length(word) > room) {
+            boolean needsNewRow = used > 0 && used + 1 + length(word) > room;
+            if (needsNewRow) {
                 rows.add(row.toString());
                 row.setLength(0);
                 row.append(" ".repeat(prefix.length()));
                 used = 0;
             }
-            row.append(used == 0 ? "" : " ").append(word);
-            used += (used == 0 ? 0 : 1) + length(word);
+            String separator = used == 0 ? "" : " ";
+            row.append(separator).append(word);
+            used += separator.length() + length(word);
         }
         rows.add(row.toString());
         return rows;
@@ -182,7 +212,8 @@ public final class Texts {
 
     /** Sanitises and truncates a divergence's text for the file format. */
     public static Divergence clean(Divergence divergence) {
-        // If the differing tags would be lost in a long list of equal tags, use the brief form of the difference.
+        // A difference may list all memory tags of a page, of which only a few differ. Those few would be hard to find,
+        // or be cut off, so the brief form of the difference is used instead.
         List<Difference> differences = divergence.differences().stream()
                 .map(difference -> difference.hidesAmongEqualTags() ? difference.brief() : difference)
                 .map(difference -> new Difference(
@@ -193,7 +224,11 @@ public final class Texts {
         return new Divergence(divergence.failure(), divergence.step(), differences, List.copyOf(divergence.broken()));
     }
 
-    /** Sanitises a column. Truncated text ends with its length and hash, to stay distinguishable. */
+    /**
+     * Makes a text fit for a column. Each character that is not printable ASCII becomes "?", and runs of spaces become
+     * one space. A text that is too long is cut, and then ends with its full length and its hash, so that two different
+     * texts still differ.
+     */
     private static String cleanColumn(String text, int longest) {
         String ascii =
                 text.replaceAll("[^\\x20-\\x7e]", "?").replaceAll(" +", " ").strip();
@@ -205,18 +240,22 @@ public final class Texts {
         return whole.substring(0, longest - end.length()).strip() + end;
     }
 
-    /** The name of a preset, in which plus signs join features. */
+    /** Whether this can be the name of a preset, a machine configuration such as {@code tag-storage+migration}. */
     static boolean isPreset(String text) {
         return isName(text.replace('+', '-'));
     }
 
-    /** Converts a design, class or preset name to the kebab case used in counterexample files. */
+    /**
+     * Converts the name of a design, class or preset to kebab case, and cuts it to {@code longest} characters. Returns
+     * "design" if nothing is left of the name.
+     */
     public static String kebab(String text, int longest) {
         // Splits camel case, and turns each run of other characters into a hyphen: "TagPool_2" becomes "tag-pool-2".
         String words = text.replaceAll("(?<=[a-z0-9])(?=[A-Z])", "-")
                 .toLowerCase(Locale.ROOT)
                 .replaceAll("[^a-z0-9]+", "-")
                 .replaceAll("^-", "");
+        // Cut the name, and drop a hyphen that is left at its end.
         String name = words.substring(0, Math.min(words.length(), longest)).replaceAll("-$", "");
         return name.isEmpty() ? "design" : name;
     }

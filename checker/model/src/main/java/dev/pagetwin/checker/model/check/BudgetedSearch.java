@@ -30,10 +30,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ol>
  *   <li>It searches until the budget is spent or a new failure appears. A <em>known</em> failure, such as a failure
  *       that the user's baseline file accepts, is only noted.
- *   <li>If there was no failure and the coverage still has a <em>gap</em> (an operation that never ran, or a condition
- *       that was never met), it goes on past the budget, in extensions of a fixed length.
- *   <li>If the failure is only a difference of states, it searches a little longer for a failure that breaks a named
- *       property or crashes, because that makes a clearer report.
+ *   <li>If there was no failure and the coverage still has a <em>gap</em> (an operation that never ran, or a situation
+ *       that the tests are required to reach and never did), it goes on past the budget, in extensions of a fixed
+ *       length.
+ *   <li>The failure may only be that the design's state differs from the specification's. It then searches a little
+ *       longer for a failure with a <em>clear cause</em>: a crash, or a violated property such as {@code NoLostTags}.
+ *       That makes a better report.
  * </ol>
  */
 final class BudgetedSearch {
@@ -47,6 +49,7 @@ final class BudgetedSearch {
     private final RunSchedule schedule;
 
     private final RandomSearch search;
+    /** True if the user's design is tested, and false for pagetwin's own reference implementation. */
     private final boolean testsGivenDesign;
     private final Predicate<RandomSearch.Found> isKnown;
     private final RunContext context;
@@ -59,7 +62,7 @@ final class BudgetedSearch {
     /** The user's {@code --steps}, or else the default number. */
     private final long budgetSteps;
 
-    /** The signatures of the known failures that the search has met. */
+    /** The known failures that the search has met. Each is given by its signature, the text that a baseline lists. */
     private final Set<String> known = new TreeSet<>();
 
     /** The steps that the extensions have added to the budget. */
@@ -69,8 +72,8 @@ final class BudgetedSearch {
      * Prepares a search.
      *
      * @param search the search to run, which follows {@code schedule}
-     * @param testsGivenDesign whether a given design is tested. Its choices can make some operations unreachable, so
-     *     the coverage need not include those operations
+     * @param testsGivenDesign whether the user's design is tested. A design may decline optional actions, so that some
+     *     operations can never run. Those operations are then no gap in the coverage
      * @param isKnown selects the failures that the search continues past
      */
     BudgetedSearch(
@@ -90,7 +93,8 @@ final class BudgetedSearch {
     /** Returns the first new failure, or null. */
     RandomSearch.@Nullable Found run() {
         Duration time = context.budget().time();
-        // The search passes each failure that it skips to this listener.
+        // The search skips each failure that is not "wanted", and passes it to this listener. For now every new failure
+        // is wanted, so the skipped failures are the known failures.
         search.onUnwanted(this::addKnown);
         Limit budget = time == null ? Limit.ofSteps(budgetSteps) : Limit.ofTime(time);
         RandomSearch.Found found = continueSearch(budget, this::isNew);
@@ -98,8 +102,8 @@ final class BudgetedSearch {
             found = extend();
         }
         if (found != null && !hasClearCause(found)) {
-            // This search also skips new failures that have no clear cause. So stop recording skipped failures as
-            // known.
+            // From here on the search also skips new failures, if they have no clear cause. They must not be recorded
+            // as known, so remove the listener.
             search.onUnwanted(failure -> {});
             RandomSearch.Found clearer =
                     continueSearch(Limit.ofSteps(STEPS_PER_EXTENSION), other -> hasClearCause(other) && isNew(other));
@@ -111,7 +115,10 @@ final class BudgetedSearch {
         return found;
     }
 
-    /** Continues the search up to a limit. Returns the first failure that is wanted, or null. */
+    /**
+     * Continues the search up to a limit, or until the user interrupts it. Returns the first failure that is wanted, or
+     * null.
+     */
     private RandomSearch.@Nullable Found continueSearch(Limit limit, Predicate<RandomSearch.Found> wanted) {
         try {
             return search.run(context.seed(), limit.or(context.stop()), progress(), wanted);
@@ -122,8 +129,10 @@ final class BudgetedSearch {
 
     /** Shows the progress as a share of the whole budget, whether that is steps or time. */
     private Progress progress() {
+        // The search reports "done" and "total" only for its current part, so they are ignored.
         return (activity, done, total) -> {
             long steps = search.coverage().steps();
+            // Record a sample. The text is its label in the HTML report.
             throughput.at("all presets", steps);
             String text = steps == 0 ? activity : Phrases.count(steps, "random step");
             Duration time = context.budget().time();
@@ -136,18 +145,19 @@ final class BudgetedSearch {
     }
 
     /**
-     * Whether to go on past the budget. A gap in the coverage should not depend on the seed or on the speed of the
-     * machine, so the search tries to close it. A budget that the user has given with {@code --steps} is never
-     * exceeded.
+     * Whether to go on past the budget. Whether the report shows a gap in the coverage should not depend on the seed or
+     * on the speed of the machine. So the search tries to close the gap. A budget that the user has given with
+     * {@code --steps} is never exceeded.
      */
     private boolean needsExtension() {
-        return context.budget().steps() == null
+        boolean userHasSetSteps = context.budget().steps() != null;
+        return !userHasSetSteps
                 && extraSteps < MAX_EXTENSIONS * STEPS_PER_EXTENSION
                 && !context.stop().requested()
                 && hasCoverageGap();
     }
 
-    /** Whether some operation has never run, or some condition has never been met. */
+    /** Whether some operation has never run, or some required situation ("condition") has never been reached. */
     private boolean hasCoverageGap() {
         List<String> neverReached = CheckReport.neverReached(search.rows(), search.coverage(), testsGivenDesign);
         return !neverReached.isEmpty()
@@ -155,33 +165,35 @@ final class BudgetedSearch {
     }
 
     /**
-     * Runs one extension. If an operation never ran, the extension uses only the small presets (named machine
-     * configurations) that have it. For any other gap, the search goes on as before.
+     * Runs one extension. A preset is a named machine configuration with a set of operations. If some operations never
+     * ran, the extension is a separate search of only the tiny presets that enable one of them. If there is no such
+     * preset, the main search just goes on.
      */
     private RandomSearch.@Nullable Found extend() {
         extraSteps += STEPS_PER_EXTENSION;
-        List<String> missing = CheckReport.neverReached(search.rows(), search.coverage(), testsGivenDesign);
+        List<String> missingOperations = CheckReport.neverReached(search.rows(), search.coverage(), testsGivenDesign);
         List<Preset> presets = schedule.presets().stream()
                 .filter(preset ->
-                        preset.isTiny() && !Collections.disjoint(CheckReport.operationsOf(preset.name()), missing))
+                        preset.isTiny() && !Collections.disjoint(CheckReport.operationsOf(preset.name()), missingOperations))
                 .toList();
         if (presets.isEmpty()) {
             return continueSearch(Limit.ofSteps(STEPS_PER_EXTENSION), this::isNew);
         }
-        RandomSearch directed = new RandomSearch(schedule.onlyFromBootIn(presets), BatchWorkers.threads(1));
-        directed.onUnwanted(this::addKnown);
+        // Each run of this search starts from a freshly booted machine of one of those presets.
+        RandomSearch targetedSearch = new RandomSearch(schedule.onlyFromBootIn(presets), BatchWorkers.threads(1));
+        targetedSearch.onUnwanted(this::addKnown);
         // Adding the extra steps gives each extension a seed of its own.
-        RandomSearch.Found found = directed.run(
+        RandomSearch.Found found = targetedSearch.run(
                 context.seed() + extraSteps,
                 Limit.ofSteps(STEPS_PER_EXTENSION).or(context.stop()),
                 progress(),
                 this::isNew);
         // Merge the extension's coverage into the main search.
-        search.add(directed);
+        search.add(targetedSearch);
         return found;
     }
 
-    /** A broken property or an exception says more than a mere difference of the states. */
+    /** Whether a failure violates a named property, or is a crash of the design. */
     private static boolean hasClearCause(RandomSearch.Found found) {
         return !found.divergence().broken().isEmpty() || found.divergence().failure() == FailureClass.CRASH;
     }
@@ -206,7 +218,7 @@ final class BudgetedSearch {
         return millis % 1000 == 0 ? millis / 1000 + " s" : millis + " ms";
     }
 
-    /** The part of the default budget that has run, at most 1. */
+    /** The steps that have run, as a fraction of the default number of steps. The result is at most 1. */
     double shareOfDefault() {
         return Math.min(1, (double) search.coverage().steps() / schedule.defaultSteps());
     }

@@ -44,6 +44,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Without a target, each file runs on the design that it names. If it names a seeded (deliberately planted) bug,
  *       it is expected to fail as recorded.
  * </ul>
+ *
+ * <p>Each file gives one {@link TestResult}. This class describes what has happened as a small record, such as
+ * {@link Agreed} or {@link Inapplicable}, and {@link ModelVerdicts#judge} turns that record into a pass, a failure or a
+ * skip.
  */
 public final class Replays {
     /** The user's design, a scheme for managing memory tags; null to run each file on the design that it names. */
@@ -53,7 +57,7 @@ public final class Replays {
     private final Compare compare;
 
     /** Compares the run of a seeded bug with what its file records. */
-    private final Replay replay = new Replay(Run::of);
+    private final Replay verifier = new Replay(Run::of);
 
     /** One result for each file so far. */
     private final List<TestResult> tests = new ArrayList<>();
@@ -64,7 +68,7 @@ public final class Replays {
     /** See {@link #unreadable()}. */
     private final List<String> unreadable = new ArrayList<>();
 
-    /** The steps that have run, for {@link #showDesignOutput}. */
+    /** The counterexamples that {@link #replayOnDesign} has run. {@link #showDesignOutput} runs them again. */
     private final List<Counterexample> ranOnTarget = new ArrayList<>();
 
     /** The ids of the seeded bugs that have failed as recorded. */
@@ -98,6 +102,7 @@ public final class Replays {
     private TestResult replayFile(Path path) {
         try {
             CexFiles.Input input = CexFiles.input(path);
+            // A file holds either steps of the model, or system calls for a real kernel. The latter are skipped here.
             if (input.hasSystemCalls()) {
                 return ModelVerdicts.judge(
                         new Inapplicable(input.name(), "a program of system calls needs pagetwin linux replay"));
@@ -107,6 +112,7 @@ public final class Replays {
             return given == null ? replayOnItsOwnDesign(file) : replayOnDesign(file, given, compare);
         } catch (BadInput e) {
             unreadable.addAll(e.lines());
+            // The location makes the report point at the file.
             return ModelVerdicts.judge(
                             new UnusableFile(path.toString(), e.lines().get(0)))
                     .withLocation(Locations.stale(path.toString()));
@@ -114,11 +120,12 @@ public final class Replays {
     }
 
     /**
-     * Replays a file on the design that it names. A seeded bug is meant to fail. The file of any other bug is a
-     * regression test, which passes once the bug is fixed.
+     * Replays a file on the design that it names. If the file names a seeded bug, its steps must still fail. Any other
+     * file records a real bug, and is a regression test: its steps must pass.
      */
     private TestResult replayOnItsOwnDesign(CexFile file) {
         Counterexample cex = file.counterexample();
+        // Look up the design by its name in the file. The result is null if the name is unknown.
         Design design = DesignTarget.designOf(cex, /* given= */ null);
         if (design == null) {
             throw new BadInput(file.name() + ": " + DesignTarget.unknown(cex));
@@ -132,8 +139,9 @@ public final class Replays {
     }
 
     /**
-     * The result for a file whose steps fail on the reference implementation too. The failure is shown on the
-     * reference, because the file's design only runs on top of the code that has the bug.
+     * The result for a file whose steps also fail on the reference implementation, pagetwin's own design that should be
+     * correct. Every design builds on the reference's code, so the bug is in that code. The failure is therefore
+     * reported for the reference, and not for the file's design.
      */
     private static TestResult failureOfReference(CexFile file, ReferenceBug bug) {
         Counterexample cex = file.counterexample();
@@ -152,14 +160,20 @@ public final class Replays {
         return Failures.replayed(file, failure, bug.run().failure(), reference);
     }
 
-    /** Checks that a seeded bug still fails. If only details differ from the file, it is reported as out of date. */
+    /**
+     * Checks that a seeded bug still fails. If it fails as recorded, and only details such as the wording differ, the
+     * file passes with a remark that it is out of date.
+     */
     private TestResult replayOnSeededBug(CexFile file, String bug, Design design) {
         Counterexample cex = file.counterexample();
         // This throws BadInput if the file is too long.
         CexFiles.check(file, ReplayCost.tooLongToReplay(cex));
-        List<String> problems = replay.findings(file, design, Designs.reference());
+        // findings() is the strict check, which lists every difference from the file. reproduces() is the lenient
+        // check, which tests only the results and the failure.
+        List<String> problems = verifier.findings(file, design, Designs.reference());
+        // Each problem starts with the file's name, which the result already has.
         String message = String.join("; ", problems).replace(file.name() + ": ", "");
-        if (!problems.isEmpty() && !replay.reproduces(cex, design, Designs.reference())) {
+        if (!problems.isEmpty() && !verifier.reproduces(cex, design, Designs.reference())) {
             TestResult result = ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ false, message))
                     .withSignature(cex.id() + ": " + message)
                     .withLocation(Locations.stale(file.name()));
@@ -178,10 +192,13 @@ public final class Replays {
         CexFiles.check(file, ReplayCost.tooLongToRun(file.counterexample()));
         DesignField.requireSameParameters(file.counterexample(), design);
         TargetReplay result = TargetReplay.of(file.counterexample(), design, comparison);
+        // The reason why the file does not apply to this design, or null if the file has run.
         String skipped = result.skipped();
         if (skipped != null) {
             return ModelVerdicts.judge(new Inapplicable(file.name(), skipped));
         }
+        // Both are null if the steps pass. Otherwise the divergence says how the design differs from the specification,
+        // and "failure" is the counterexample as it has run on this design.
         Divergence divergence = result.divergence();
         Counterexample failure = result.failure();
         ranOnTarget.add(failure == null ? file.counterexample() : failure);
@@ -190,13 +207,14 @@ public final class Replays {
                 : Failures.replayed(file, failure, divergence, design);
     }
 
-    /** Writes what the design prints in the files' steps to standard error. */
+    /** Runs the files' steps on the target again, and passes the design's own debug output on to standard error. */
     void showDesignOutput() {
         Design design = target;
         if (design == null) {
             return;
         }
         for (Counterexample cex : ranOnTarget) {
+            // Use the file's machine, but with the design's own "profile": its settings for saving and zeroing tags.
             Bounds bounds = cex.bounds().withProfile(design.profile(cex.bounds().profile()));
             Run.showOutput(bounds, design, compare, cex.allOps());
         }
@@ -222,13 +240,14 @@ public final class Replays {
                 .filter(TestResult::isNewFailure)
                 .map(test -> test.name() + ": " + test.message())
                 .toList();
+        // The number of skipped files for each reason.
         Map<String, Integer> skips = new LinkedHashMap<>();
         tests.stream().filter(TestResult::isSkipped).forEach(test -> skips.merge(test.message(), 1, Integer::sum));
         int testsRun = (int) tests.stream().filter(test -> !test.isSkipped()).count();
-        Map<String, Boolean> bugs = new LinkedHashMap<>();
+        Map<String, Boolean> isReproducedById = new LinkedHashMap<>();
         if (target == null) {
-            SeededBugs.ALL.forEach(bug -> bugs.put(bug.id(), reproduced.contains(bug.id())));
+            SeededBugs.ALL.forEach(bug -> isReproducedById.put(bug.id(), reproduced.contains(bug.id())));
         }
-        return new Replayed(testsRun, testsRun - problems.size(), problems, bugs, /* onTarget= */ target != null, skips);
+        return new Replayed(testsRun, testsRun - problems.size(), problems, isReproducedById, /* onTarget= */ target != null, skips);
     }
 }

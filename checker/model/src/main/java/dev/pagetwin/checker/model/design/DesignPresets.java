@@ -16,11 +16,13 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Adapts presets, which are named machine configurations with a set of operations, to the design under test.
+ * Adapts presets to the design under test. A <i>design</i> is a scheme for managing memory tags. A <i>preset</i> is a
+ * named machine configuration with a set of operations. Its <i>bounds</i> are the machine's sizes, such as the number
+ * of pages, of tag values and of data values.
  *
  * <p>Most presets have pages of one granule (the 16 bytes that share a tag), and only the tags 0 and 1. That is enough
- * for the reference implementation, which only copies tags. Another design may pack or compress them, so it is also
- * tested with all 16 tag values and with several granules.
+ * for the reference implementation, pagetwin's own design, which only copies tags. Another design may pack or compress
+ * them, so it is also tested with all 16 tag values and with several granules.
  */
 public final class DesignPresets {
     private static final int TAG_VALUES = 16;
@@ -38,12 +40,13 @@ public final class DesignPresets {
      * implementation supports every such setting, so its presets stay as they are.
      */
     public static Preset fitting(Preset preset, Design design) {
-        return preset.withBounds(
-                preset.bounds().withProfile(design.profile(preset.bounds().profile())));
+        // The "profile" holds those settings. design.profile() returns a profile as the design needs it.
+        Bounds bounds = preset.bounds();
+        return preset.withBounds(bounds.withProfile(design.profile(bounds.profile())));
     }
 
     /**
-     * The presets that apply to the design.
+     * The presets that apply to the design: their machines have no feature or size that the design does not support.
      *
      * @throws BadInput if none does
      */
@@ -53,30 +56,32 @@ public final class DesignPresets {
                 .toList();
         if (applying.isEmpty()) {
             throw new BadInput(
-                    "design " + design.name() + ": no preset applies; " + String.join("; ", skipped(presets, design)));
+                    "design " + design.name() + ": no preset applies; " + String.join("; ", skipLines(presets, design)));
         }
         return applying;
     }
 
     /**
      * Returns the notes for a report. There is one line for each reason to skip presets. Further lines name the CPU
-     * variants, and say how many presets the design has changed.
+     * variants, and say how many presets had to be adapted to the design.
      *
      * @throws BadInput if none of the presets applies to the design
      */
     public static List<String> notes(List<Preset> presets, Design design) {
-        List<String> notes = skipped(presets, design);
-        long changed = applying(presets, design).stream()
+        List<String> notes = skipLines(presets, design);
+        long adaptedPresets = applying(presets, design).stream()
                 .filter(preset -> !fitting(preset, design).equals(preset))
                 .count();
+        // CPU models differ only for contpte. A preset "runs on any CPU" if it has contpte and has not chosen a model.
+        // onEachCpu() repeats that preset for each model.
         if (design.cpus().size() > 1 && presets.stream().anyMatch(Preset::runsOnAnyCpu)) {
             notes.add("contpte runs with and without hardware dirty management, "
                     + (design.cpus().equals(Cpu.ALL)
                             ? "at each level of break-before-make"
                             : "at break-before-make level 0, the strictest; the design never asks for the level"));
         }
-        if (changed > 0) {
-            notes.add(Phrases.count(changed, "small model")
+        if (adaptedPresets > 0) {
+            notes.add(Phrases.count(adaptedPresets, "small model")
                     + " had to follow the design in when tags are saved and zeroed");
         }
         return notes;
@@ -91,6 +96,7 @@ public final class DesignPresets {
         return design.skipReason(preset.bounds()) == null;
     }
     
+    /** The names of the presets that do not apply to the design, grouped by the reason. */
     private static Map<String, List<String>> skippedByReason(List<Preset> presets, Design design) {
         Map<String, List<String>> byReason = new TreeMap<>();
         for (Preset preset : presets) {
@@ -102,7 +108,8 @@ public final class DesignPresets {
         return byReason;
     }
 
-    private static List<String> skipped(List<Preset> presets, Design design) {
+    /** One line for each reason to skip presets, which names the first of those presets. */
+    private static List<String> skipLines(List<Preset> presets, Design design) {
         List<String> lines = new ArrayList<>();
         skippedByReason(presets, design)
                 .forEach((reason, names) -> lines.add("SKIP " + Phrases.first(2, names) + ": " + reason));
@@ -115,9 +122,9 @@ public final class DesignPresets {
      *
      * <ol>
      *   <li>all tag values in a few granules, to test their order;
-     *   <li>the preset's own few values, which make equal pages likely;
+     *   <li>the preset as it is, whose few tag values make it likely that two pages have equal tags;
      *   <li>all tag values in the preset's own granules, usually one, so that a page has one tag throughout;
-     *   <li>pages of the real size, to test an encoding.
+     *   <li>pages of the real size, to test how the design packs or compresses tags.
      * </ol>
      */
     public static List<Preset> forRandomRuns(Preset preset, Design design) {
@@ -125,7 +132,8 @@ public final class DesignPresets {
         if (design == Designs.reference() || !preset.isTiny() || preset.bounds().tags() == 1) {
             return List.of(fitting);
         }
-        // Pages of the real size also get the operations that store many tags at once.
+        // A "path" is a named group of operations that a preset enables. Pages of the real size also get the two groups
+        // that store many tags at once.
         Set<String> paths = new HashSet<>(preset.paths());
         paths.addAll(Set.of("tag-range", "tag-heap"));
         Preset realPages = new Preset(
@@ -145,13 +153,17 @@ public final class DesignPresets {
         for (Preset preset : presets) {
             expanded.add(preset);
             if (preset.runsOnAnyCpu()) {
+                // The preset itself covers the first CPU model. onlyOn() returns a copy for another model.
                 design.cpus().stream().skip(1).map(preset::onlyOn).forEach(expanded::add);
             }
         }
         return expanded;
     }
 
-    /** The preset with every operation, and with room for another process and folio. */
+    /**
+     * The preset with every operation, with all tag values, and with room for one more process and one more large
+     * folio: in memory, in the address space and on each swap device. The shmem file gets twice as many pages.
+     */
     public static Preset widened(Preset preset) {
         Bounds bounds =
                 withAllTags(preset, /* minGranules= */ 1, /* minData= */ 2).bounds();
@@ -162,16 +174,17 @@ public final class DesignPresets {
                         Math.min(Bounds.MAX_MMS, bounds.mms() + 1),
                         bounds.vas() + folioPages,
                         bounds.slots() + bounds.devices() * folioPages);
-        return new Preset(preset.name(), preset.theme(), wider, Preset.MORE, Set.of());
+        return new Preset(preset.name(), preset.theme(), wider, /* paths= */ Preset.MORE, /* frozen= */ Set.of());
     }
 
     /**
-     * The variant of a preset for an exhaustive search. It tests all four bits of a tag and several granules, yet has
-     * no more states than the preset: programs store 0 or 15 to the last granule, where the preset stores 0 or 1 to its
-     * single granule.
+     * The variant of a preset for an exhaustive search. The preset stores tag 0 or 1 to the single granule of a page.
+     * The variant has several granules, and stores tag 0 or 15 to the last granule. It thus tests all four bits of a
+     * tag, and still has no more states than the preset.
      */
     public static Preset forExhaustiveSearch(Preset preset, Design design) {
         Preset fitting = fitting(preset, design);
+        // The reference needs no variant. The variant exists only for a preset with two tag values and one granule.
         if (design == Designs.reference()
                 || preset.bounds().tags() != 2
                 || preset.bounds().granules() != 1) {

@@ -24,8 +24,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Finds, reads and writes the counterexample files that a user names on the command line. An argument may be a path,
- * {@code -} for standard input, or the name of a seeded bug, which stands for that bug's file. Every problem becomes a
- * {@link BadInput} with a message for the user.
+ * {@code -} for standard input, or the name of a seeded bug. A seeded bug is a deliberate bug for testing the checker,
+ * and its name stands for its file in the project. Every problem becomes a {@link BadInput} with a message for the
+ * user.
+ *
+ * <p>There are two kinds of counterexample. One lists the <i>steps</i> of pagetwin's Java model, and is parsed here.
+ * The other lists system calls for a real kernel, may be embedded in a mail, and is only recognised here.
  */
 public final class CexFiles {
     private CexFiles() {}
@@ -40,8 +44,9 @@ public final class CexFiles {
     }
 
     /**
-     * The unparsed bytes of a counterexample, which has either model steps or a real kernel's system calls. They are
-     * kept because standard input can be read only once, and the caller must look at them to choose a parser.
+     * The unparsed bytes of a counterexample, which has either model steps or a real kernel's system calls. The caller
+     * must look at the bytes to choose a parser. They are kept in memory for that, because standard input can be read
+     * only once.
      */
     public record Input(String name, byte[] bytes) {
         /**
@@ -51,7 +56,9 @@ public final class CexFiles {
          */
         public boolean hasSystemCalls() {
             try {
-                // Look for the header line in each part of the mail. Mailers may turn spaces into non-breaking spaces.
+                // Look for the first line of a kernel's counterexample in each part of the mail; a plain file is a
+                // single part. Mailers may turn spaces into non-breaking spaces (U+00A0), so turn them back. An
+                // oversized input gives false, and steps() then reports it.
                 return bytes.length <= Counterexamples.MAX_BYTES
                         && MimeDecoder.decode(name, bytes).stream()
                                 .flatMap(text -> text.replace('\u00a0', ' ').lines())
@@ -62,7 +69,7 @@ public final class CexFiles {
         }
 
         /**
-         * The step-level counterexample.
+         * Parses the bytes as a counterexample of model steps.
          *
          * @throws BadInput if the input is not a valid counterexample of model steps
          */
@@ -96,6 +103,7 @@ public final class CexFiles {
         } catch (NoSuchFileException e) {
             String name = file.toString();
             boolean looksLikeBugName = name.matches("[a-z0-9-]+");
+            // The error for an unknown bug suggests similar names, and refers to the command "list bugs".
             throw looksLikeBugName
                     ? BadInput.unknown(
                             "FILE",
@@ -153,7 +161,7 @@ public final class CexFiles {
 
     /**
      * Resolves an argument as an existing path, a seeded bug's name or a file in the project's {@code counterexamples}
-     * directory, in that order.
+     * directory, in that order. Returns the argument unchanged if it is none of these.
      */
     public static Path named(Path argument) {
         if (Files.exists(argument)) {
@@ -161,11 +169,12 @@ public final class CexFiles {
         }
         SeededBug bug = SeededBugs.named(argument.toString());
         if (bug != null) {
+            // Prefer a relative path, which is shorter in messages.
             Path workingDirectory = Path.of("").toAbsolutePath();
             return bug.file().startsWith(workingDirectory) ? workingDirectory.relativize(bug.file()) : bug.file();
         }
-        // The manual gives paths such as counterexamples/x.cex, relative to a checkout. Make them work from any
-        // directory.
+        // The manual gives paths such as counterexamples/x.cex, relative to a checkout. Make such a path work from any
+        // directory, by resolving it against the parent of the project's counterexamples directory.
         boolean namesCounterexampleDirectory = StreamSupport.stream(argument.spliterator(), false)
                 .anyMatch(name -> name.toString().equals("counterexamples"));
         if (!namesCounterexampleDirectory) {

@@ -10,19 +10,27 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Holds the best failing run that the {@link Minimiser} has so far. Shrink passes read its steps, edit them, and
- * {@link #offer} the result. This class runs each such candidate, and adopts it if it has the same failure and a
- * smaller {@link Measure}. Each run of a candidate is one <em>trial</em>, and counts against the budget.
+ * Holds the best failing run that the {@link Minimiser} has so far. The minimiser has several <em>passes</em>, each
+ * with its own way of editing steps. A pass reads the best run's steps, edits them, and {@link #offer offers} the
+ * result as a <em>candidate</em>. This class runs the candidate. It adopts the candidate if that has the same failure
+ * and a smaller {@link Measure}, which ranks runs by how short and simple they are. Each run of a candidate is one
+ * <em>trial</em>, and counts against the budget.
+ *
+ * <p>An edit can make later steps impossible. The specification <em>rejects</em> such a step, which then has no effect.
+ * Rejected steps are dropped from each candidate. A <em>rare call</em> is a system call that few programs make. A
+ * counterexample should avoid rare calls, since a reader would wrongly blame them for the bug.
  */
 final class ShortestRun {
-    /** The longest list for which passes may take quadratic time. */
+    /** A run with at most this many steps is short enough for the passes that take quadratic time. */
     private static final int MAX_SHORT_LENGTH = 40;
 
     /** Longer candidates are not remembered, so that long traces do not fill the memory. */
     private static final int MAX_REMEMBERED_LENGTH = 64;
 
+    /** Runs a list of steps. */
     private final Trial trial;
     private final FailureIdentity wantedFailure;
+    /** Rates how simple steps are, for the {@link Measure}. */
     private final Simplicity simplicity;
     private final ShrinkBudget budget;
 
@@ -37,8 +45,12 @@ final class ShortestRun {
     /** The best run so far. */
     private Run run;
 
+    /** The measure of {@link #run}. */
     private Measure measure;
 
+    /**
+     * Starts with {@code ops} as the best run. Running them is the first trial, and they must have the wanted failure.
+     */
     ShortestRun(List<Op> ops, Trial trial, FailureIdentity wantedFailure, Simplicity simplicity, ShrinkBudget budget) {
         this.trial = trial;
         this.wantedFailure = wantedFailure;
@@ -54,8 +66,8 @@ final class ShortestRun {
     }
 
     /**
-     * From now on, races count in the measure. If two runs are otherwise equally simple, the run with fewer overlapping
-     * calls wins.
+     * From now on, races count in the measure. Two calls race, or overlap, if one starts before the other has ended. If
+     * two runs are otherwise equally simple, the run with fewer overlapping calls wins.
      */
     void avoidRaces() {
         avoidsRaces = true;
@@ -63,7 +75,7 @@ final class ShortestRun {
         refused.clear();
     }
 
-    /** From now on, no run is accepted that has more rare calls: see {@link CommonCalls}. */
+    /** From now on, a candidate is refused if it has more rare calls than the best run. See {@link CommonCalls}. */
     void avoidRareCalls() {
         avoidsRareCalls = true;
         // A candidate that was refused as too long may now be accepted for having fewer rare calls.
@@ -95,7 +107,7 @@ final class ShortestRun {
         return run.ops().size();
     }
 
-    /** Whether passes may take quadratic time. */
+    /** Whether the best run is short enough for the passes that take quadratic time. */
     boolean isShort() {
         return size() <= MAX_SHORT_LENGTH;
     }
@@ -113,7 +125,10 @@ final class ShortestRun {
         return exhausted;
     }
 
-    /** Accepts the candidate, minus its rejected steps, if it is smaller and has the same failure. */
+    /**
+     * Makes the candidate, without its rejected steps, the best run if it has the same failure and a smaller measure.
+     * Returns whether it did.
+     */
     boolean offer(List<Op> candidate) {
         if (candidate.isEmpty() || candidate.equals(ops()) || refused.contains(candidate)) {
             return false;
@@ -126,7 +141,8 @@ final class ShortestRun {
         Measure candidateMeasure = Measure.of(stripped.ops(), simplicity, avoidsRaces);
         boolean hasMoreRareCalls =
                 avoidsRareCalls && CommonCalls.countRare(stripped.ops()) > CommonCalls.countRare(ops());
-        if (candidateMeasure.compareTo(measure) >= 0 || hasMoreRareCalls) {
+        boolean isSmaller = candidateMeasure.compareTo(measure) < 0;
+        if (!isSmaller || hasMoreRareCalls) {
             refuse(candidate);
             return false;
         }
@@ -136,8 +152,9 @@ final class ShortestRun {
     }
 
     /**
-     * Accepts a candidate that has the same failure and fewer rare calls. It may have more steps, up to
-     * {@code maxSteps}, but not more system calls.
+     * Like {@link #offer}, but accepts a candidate for having fewer rare calls, whatever its measure. The candidate may
+     * have more steps than the best run, up to {@code maxSteps}. It must not have more system calls; one system call
+     * can take several steps.
      */
     boolean offerCommoner(List<Op> candidate, int maxSteps) {
         Run found = attempt(candidate);
@@ -153,6 +170,7 @@ final class ShortestRun {
         }
         run = stripped;
         measure = Measure.of(steps, simplicity, avoidsRaces);
+        // The best run may have grown, so a candidate that was refused as too long may now be smaller.
         refused.clear();
         return true;
     }
@@ -176,8 +194,8 @@ final class ShortestRun {
     }
 
     /**
-     * Remembers a refused candidate. The best run only gets smaller, so the candidate would be refused again. Methods
-     * that change this rule clear {@link #refused}.
+     * Remembers a refused candidate. Normally the best run only gets smaller, so the candidate would be refused again.
+     * A method that lets the best run grow, or changes how runs are ranked, must clear {@link #refused}.
      */
     private void refuse(List<Op> candidate) {
         if (candidate.size() <= MAX_REMEMBERED_LENGTH) {
@@ -185,7 +203,10 @@ final class ShortestRun {
         }
     }
 
-    /** Removes operations that the specification rejected, which are no-ops, if the failure remains. */
+    /**
+     * Returns the run without its rejected steps, and repeats that until no step is rejected. Stops early, with the
+     * latest failing run, if the failure disappears or the budget runs out.
+     */
     private Run dropRejectedSteps(Run found) {
         Run shortest = found;
         while (true) {

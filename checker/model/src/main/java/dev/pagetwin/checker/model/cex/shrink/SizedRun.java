@@ -28,12 +28,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>An <em>id</em> is an argument that names an object, such as a process, address, frame or slot. The <em>domain</em>
  * of an argument is the list of its legal values on a machine, with null last if the argument may be null.
+ *
+ * <p>Each step is an {@link Op}. {@code Edit.map(op, f)} returns a copy of a step in which each argument's value is
+ * replaced by {@code f(argument, old value)}. A step has a <em>race</em> if another CPU acts during that step.
  */
 public record SizedRun(Bounds bounds, List<Op> ops) {
     /** Returns the run with all races removed, except for the race of the last step. */
     SizedRun withOnlyTheLastRace() {
         List<Op> withoutRaces = ops.stream().map(Raced::without).toList();
         int last = ops.size() - 1;
+        // Put the original last step back.
         return new SizedRun(bounds, Edit.with(withoutRaces, last, ops.get(last)));
     }
 
@@ -43,6 +47,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
      * becomes an ordinary fault on the folio's first page.
      */
     SizedRun within(Bounds other) {
+        // Caches the domain of each argument on the new machine.
         Map<OpKind.Arg, List<@Nullable Object>> domains = new HashMap<>();
         List<Op> fitted = new ArrayList<>();
         for (Op original : ops) {
@@ -56,12 +61,11 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
                 hasValueForEachArgument &= nonNullValues > 0;
             }
             if (hasValueForEachArgument) {
-                Op clamped = Edit.map(
-                        op,
-                        (arg, old) -> clamp(
-                                movedWithTagStorage(old, other),
-                                domains.computeIfAbsent(arg, key -> key.domain(other)),
-                                arg));
+                Op clamped = Edit.map(op, (arg, old) -> {
+                    Object moved = movedWithTagStorage(old, other);
+                    List<@Nullable Object> domain = domains.computeIfAbsent(arg, key -> key.domain(other));
+                    return clamp(moved, domain, arg);
+                });
                 fitted.add(withLengthInRange(clamped, other));
             }
         }
@@ -70,27 +74,37 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
 
     /** Returns the value if it is in the domain, and otherwise the domain's highest value that is not null. */
     private static @Nullable Object clamp(@Nullable Object value, List<@Nullable Object> domain, OpKind.Arg arg) {
+        // Skip the null at the end of the domain, if there is one.
         int highestIndex = domain.size() - (arg.nullable() ? 2 : 1);
+        // An id's index is its position in the domain. Null and an Op.Alloc are always kept.
         boolean fits = value instanceof Id id
                 ? id.index() <= highestIndex
                 : value == null || value instanceof Op.Alloc || domain.contains(value);
         return fits ? value : domain.get(highestIndex);
     }
 
-    /** If the value is a frame of tag storage, returns the corresponding frame in the other bounds' tag storage. */
+    /**
+     * A machine may have a <em>region</em> of frames that store the tags of other pages. That region starts at another
+     * frame on a machine of another size. If the value is a frame of the region, this returns the frame at the same
+     * place in the new machine's region. Any other value is returned as it is, and so is every value unless both
+     * machines have exactly one region.
+     */
     private @Nullable Object movedWithTagStorage(@Nullable Object value, Bounds other) {
         if (value instanceof Pfn frame
                 && bounds.regions().size() == 1
                 && other.regions().size() == 1
                 && bounds.regions().get(0).stores(frame.index())) {
-            return frame.plus(
-                    other.regions().get(0).tagStart() - bounds.regions().get(0).tagStart());
+            int oldStart = bounds.regions().get(0).tagStart();
+            int newStart = other.regions().get(0).tagStart();
+            return frame.plus(newStart - oldStart);
         }
         return value;
     }
 
     /** Shortens the step's range, if it has one, so that it ends within the address space and the file. */
     private static Op withLengthInRange(Op op, Bounds bounds) {
+        // The room is the number of pages from the step's address to the end of the address space, or from its offset
+        // to the end of the file, whichever is less. arg.of(op) is the argument's value.
         int room = bounds.vas();
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
             if (arg.of(op) instanceof Va va) {
@@ -119,7 +133,8 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
 
     /** The run without large folios. Every address moves to the first page of its folio. */
     SizedRun withFoliosAsPages() {
-        int folioAlignmentMask = -(1 << bounds.order());
+        int pagesPerFolio = 1 << bounds.order();
+        int folioAlignmentMask = ~(pagesPerFolio - 1);
         return renumbered(Va.class, index -> index & folioAlignmentMask).within(bounds.withOrder(0));
     }
 
@@ -129,17 +144,18 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
      */
     SizedRun withHalvedBlocks() {
         int order = Math.max(1, bounds.order() - 1);
+        // cont() is the number of PTEs in a contpte block.
         Bounds smaller = bounds.withCont(bounds.cont() / 2).withOrder(order);
         List<Op> scaled = ops.stream()
-                .map(op -> Edit.map(op, (arg, old) -> halved(op, arg, old)))
+                .map(op -> Edit.map(op, (arg, old) -> halvedArgument(op, arg, old)))
                 .toList();
         return new SizedRun(bounds, scaled).within(smaller);
     }
 
     /** The value of one argument of a step, on the machine with halved blocks. */
-    private @Nullable Object halved(Op op, OpKind.Arg arg, @Nullable Object value) {
+    private @Nullable Object halvedArgument(Op op, OpKind.Arg arg, @Nullable Object value) {
         if (value instanceof Id id && (id instanceof Va || id instanceof Pfn || id instanceof SlotId)) {
-            return Rename.withIndex(id, halved(id.index()));
+            return Rename.withIndex(id, halvedIndex(id.index()));
         }
         if (value instanceof Integer order && arg.name().equals("order")) {
             return Math.max(1, order - 1);
@@ -151,7 +167,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
                     .mapToInt(Id::index)
                     .findFirst()
                     .orElse(0);
-            return Math.max(1, halved(start + length) - halved(start));
+            return Math.max(1, halvedIndex(start + length) - halvedIndex(start));
         }
         return value;
     }
@@ -161,11 +177,15 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
      * their distance to that end, and the others meet in the middle. For a block of 8, the offsets 0 to 7 become 0, 1,
      * 2, 2, 2, 2, 2, 3.
      */
-    private int halved(int index) {
-        int block = bounds.cont();
-        int offset = index % block;
-        int newOffset = offset < block / 2 ? Math.min(offset, block / 4) : Math.max(offset - block / 2, block / 4);
-        return index / block * (block / 2) + newOffset;
+    private int halvedIndex(int index) {
+        int oldSize = bounds.cont();
+        int newSize = oldSize / 2;
+        int newMiddle = oldSize / 4;
+        int blockNumber = index / oldSize;
+        int offset = index % oldSize;
+        boolean isInLowerHalf = offset < newSize;
+        int newOffset = isInLowerHalf ? Math.min(offset, newMiddle) : Math.max(offset - newSize, newMiddle);
+        return blockNumber * newSize + newOffset;
     }
 
     /**
@@ -173,13 +193,14 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
      * groups of 2, the addresses 4, 5 and 11 become 0, 1 and 3.
      */
     SizedRun compacted(Class<? extends Id> type, int groupSize) {
-        int[] used = indices(type)
+        int[] usedGroups = indices(type)
                 .map(index -> index / groupSize)
                 .distinct()
                 .sorted()
                 .toArray();
         return renumbered(type, index -> {
-            int newGroup = Arrays.binarySearch(used, index / groupSize);
+            // A group's new number is its position among the groups in use.
+            int newGroup = Arrays.binarySearch(usedGroups, index / groupSize);
             return newGroup * groupSize + index % groupSize;
         });
     }

@@ -20,15 +20,19 @@ import java.util.stream.IntStream;
  * a thread has cover letters, reviews, and often several revisions (v1, v2, ...) of the series.
  *
  * <ol>
- *   <li>The mails are grouped into threads by their message IDs. Subjects alone never link two mails, since a
- *       collection of patches may mix many series with equal tags.
+ *   <li>The mails are grouped into threads by their message IDs. Subjects alone never link two mails, since the input
+ *       may mix many series whose subjects all start with, say, {@code [PATCH 1/2]}.
  *   <li>An instance of this class goes through one thread's patches by date. Each patch takes a <em>slot</em> in the
- *       series, normally its number, and replaces the older version in that slot.
- *   <li>What is left out or missing is recorded in the {@link Notes}.
+ *       series, and replaces the older version in that slot. The slot of {@code [PATCH v3 2/5]} is 2. In that subject,
+ *       2 is the <em>number</em>, 5 is the <em>total</em>, and v3 is the revision.
+ *   <li>The {@link Notes} record, for the user, the mails that are left out and the patches that are missing.
  * </ol>
+ *
+ * <p>A mail's <em>position</em> is its index in the input. {@code a.inSeriesOf(b)} tests whether two subjects belong to
+ * the same revision of a series.
  */
 final class MailThread {
-    /** A patch without a number gets this slot plus its position in the thread, and so comes after all others. */
+    /** A patch without a number gets this slot plus its index in the thread, and so comes after all others. */
     private static final int UNNUMBERED = 10_000;
 
     /** The mails of this thread, in the order of the input. */
@@ -41,8 +45,8 @@ final class MailThread {
     }
 
     /**
-     * Returns the patches to apply. They keep the order of the input, except that those of one thread are sorted by
-     * their slots.
+     * Returns the patches to apply. They keep the order of the input, except that the patches of one thread are sorted
+     * by their slots.
      */
     static List<PatchMail> choose(List<PatchMail> mails, Notes notes) {
         List<PatchMail> candidates = mails.stream()
@@ -65,7 +69,8 @@ final class MailThread {
                     noteLeftOut(mail, notes);
                 }
             }
-            // A single mail such as 3/5 was picked on purpose, so its siblings are not missing.
+            // If a thread has only one mail, such as patch 3/5, the user has picked that patch on purpose. The other
+            // patches of its series are then not reported as missing.
             if (positions.size() > 1) {
                 thread.missingNumbers().forEach(number -> notes.add(Notes.Kind.MISSING, number));
             }
@@ -81,7 +86,10 @@ final class MailThread {
                 isDiscussion ? "replies without a diff" : mail.subject().text());
     }
 
-    /** Returns whether a mail is the cover letter of other mails. Its diff is then an interdiff, and no patch. */
+    /**
+     * Returns whether a mail is a cover letter (0/N), and the input also has patches of its series. A diff in such a
+     * letter only compares two revisions, and must not be applied.
+     */
     private static boolean isCoverLetterOfOthers(PatchMail mail, List<PatchMail> mails) {
         return mail.subject().isCoverLetter()
                 && mails.stream()
@@ -99,7 +107,7 @@ final class MailThread {
             if (!mails.get(i).id().isEmpty()) {
                 joined.ids().add(mails.get(i).id());
             }
-            // The mail joins all earlier threads with which it shares an ID into one.
+            // The mail starts as a thread of its own. Merge into it each earlier thread that shares an ID with it.
             for (Iterator<Linked> earlier = threads.iterator(); earlier.hasNext(); ) {
                 Linked thread = earlier.next();
                 if (!Collections.disjoint(thread.ids(), joined.ids())) {
@@ -118,13 +126,15 @@ final class MailThread {
     /** Goes through this thread's patches by date, and returns the latest version of each patch. */
     private List<PatchMail> latestVersions(List<PatchMail> candidates) {
         List<PatchMail> withDiff = mails.stream().filter(candidates::contains).toList();
-        // A diff in a reply is a reviewer's suggestion, unless it is all there is.
+        // A diff in a reply is normally a reviewer's suggestion, and is left out. But if the thread has diffs only in
+        // replies, those diffs are the patches.
         boolean onlyReplies = withDiff.stream().allMatch(mail -> mail.subject().isReply());
         List<PatchMail> pending = withDiff.stream()
                 .filter(mail -> onlyReplies || !mail.subject().isReply())
                 .sorted(Comparator.comparing(PatchMail::date))
                 .collect(Collectors.toCollection(ArrayList::new));
         while (!pending.isEmpty()) {
+            // Take the oldest patch. If it belongs to a numbered series, take the rest of its revision with it.
             SubjectLine first = pending.get(0).subject();
             boolean isSinglePatch = first.total() <= 1;
             if (isSinglePatch) {
@@ -141,9 +151,11 @@ final class MailThread {
     }
 
     /**
-     * Adds the numbered patches of one revision. A new posting of the series replaces all earlier patches. It is
-     * recognised by being complete, having a cover letter, or having another total. Otherwise the author has resent
-     * only some patches, and each replaces the earlier patch with the same number.
+     * Adds the numbered patches of one revision. If the revision has every number, or a cover letter, or a new total,
+     * it is a new posting of the whole series, and replaces all earlier patches. Otherwise the author has resent only
+     * some patches, and each of them replaces the earlier patch with the same number.
+     *
+     * @param first the subject of the revision's oldest patch
      */
     private void takeNumbered(SubjectLine first, List<PatchMail> revision) {
         boolean hasEveryNumber = IntStream.rangeClosed(1, first.total())
@@ -152,9 +164,8 @@ final class MailThread {
         boolean hasCoverLetter = mails.stream()
                 .map(PatchMail::subject)
                 .anyMatch(other -> other.isCoverLetter() && other.inSeriesOf(first));
-        // The total is the 5 in a subject such as [PATCH 2/5].
         boolean hasNewTotal =
-                slotOf(mail -> mail.subject().total() == first.total()).isEmpty();
+                chosen.values().stream().noneMatch(mail -> mail.subject().total() == first.total());
         if (hasEveryNumber || hasCoverLetter || hasNewTotal) {
             chosen.clear();
         }
@@ -172,18 +183,21 @@ final class MailThread {
      */
     private void takeSingle(PatchMail patch) {
         SubjectLine subject = patch.subject();
-        Predicate<PatchMail> outdated =
+        Predicate<PatchMail> isOfEarlierRevision =
                 mail -> subject.revision().follows(mail.subject().revision());
+        // Rule 1.
         Optional<Integer> slot = slotOf(mail -> mail.subject().title().equalsIgnoreCase(subject.title()));
         if (slot.isEmpty()) {
-            // distanceFrom() is positive only for a mail that the patch replies to.
+            // Rule 2. distanceFrom() counts the replies from a mail down to the patch. It is positive only if the patch
+            // replies to that mail, directly or not.
             Optional<PatchMail> nearestAncestor = chosen.values().stream()
-                    .filter(mail -> outdated.test(mail) && patch.distanceFrom(mail) > 0)
+                    .filter(mail -> isOfEarlierRevision.test(mail) && patch.distanceFrom(mail) > 0)
                     .min(Comparator.comparingInt(patch::distanceFrom));
             slot = nearestAncestor.flatMap(ancestor -> slotOf(ancestor::equals));
         }
         if (slot.isEmpty()) {
-            chosen.values().removeIf(outdated);
+            // Rule 3.
+            chosen.values().removeIf(isOfEarlierRevision);
         }
         chosen.put(slot.orElse(UNNUMBERED + mails.indexOf(patch)), patch);
     }
@@ -196,7 +210,10 @@ final class MailThread {
                 .findFirst();
     }
 
-    /** Returns the numbers, such as 2/5, that the chosen patches lack. */
+    /**
+     * Returns the numbers of the series, such as 2/5, for which no patch was chosen. A single patch is no series, and
+     * lacks nothing.
+     */
     private List<String> missingNumbers() {
         int total = chosen.values().stream()
                 .mapToInt(mail -> mail.subject().total())

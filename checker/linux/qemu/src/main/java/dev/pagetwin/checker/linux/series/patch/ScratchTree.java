@@ -24,21 +24,31 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Applies the diffs of a series as {@code patch -p1} does, in a temporary directory. A file is copied there from the
- * user's tree when a diff first names it, so the user's tree is never written.
+ * Applies the diffs of a patch series as {@code patch -p1} does, in a temporary directory. A file is copied there from
+ * the user's tree when a diff first names it, so the user's tree is never written.
  *
- * <p>Diffs are untrusted. Their paths are checked before and after each is applied, so that none can leave the
- * directory by {@code ..} or through a symbolic link.
+ * <p>Diffs are untrusted. The paths in a diff are checked before it is applied, and the directory is checked
+ * afterwards. So no diff can write outside the directory by {@code ..} or through a symbolic link.
  */
 final class ScratchTree {
-    /** A line in which GNU patch names the current file, or quotes its header after a bar. The group is the path. */
+    /**
+     * A line of GNU patch's output that names the current file. That is either {@code patching file mm/swap.c}, or a
+     * header of the diff that GNU patch quotes after a bar, such as {@code |+++ b/mm/swap.c}. Group 1 is the path, here
+     * {@code mm/swap.c}.
+     */
     private static final Pattern CURRENT_FILE =
             Pattern.compile("(?:patching (?:file|symbolic link) |\\|(?:\\+\\+\\+|---|diff --git) [^/\\s]+/)(\\S+).*");
-    /** GNU patch's line for a hunk that applied only after some of its context was ignored. */
+    /**
+     * GNU patch's line for a hunk that applied only after some of its context was ignored. Group 1 is the line number.
+     */
     private static final Pattern FUZZ = Pattern.compile("Hunk #\\d+ succeeded at (\\d+) with fuzz .*");
     /** GNU patch's line for a failed hunk. The groups are the hunk's number, its line, and any remark. */
     private static final Pattern FAILED = Pattern.compile("Hunk #(\\d+) FAILED at (\\d+)(.*)\\.");
-    /** The lines of GNU patch's output that tell the user nothing more, including empty ones. */
+    /**
+     * The lines of GNU patch's output that tell the user nothing more: a hunk that has applied, the count of failed
+     * hunks, a line that starts with a bar, a parenthesis or a dash, and the advice about a missing file. The last
+     * alternative is empty, and matches an empty line.
+     */
     private static final Pattern NOISE = Pattern.compile("Hunk #\\d+ succeeded .*|\\d+ out of \\d+ hunks? .*|[|(-].*"
             + "|can't find file .*|Perhaps you .*|The text leading .*|");
 
@@ -51,9 +61,9 @@ final class ScratchTree {
     private final Path scratch;
     /** The directory with the copied files, in which the diffs are applied. */
     private final Path copy;
-    /** Collects the ways in which a diff was not applied just as it was given. */
+    /** Collects remarks for the user, such as a hunk that needed fuzz, or a line that was ignored. */
     private final Notes notes;
-    /** The paths that a diff has named so far. */
+    /** The paths that the diffs have named so far, and that {@link #fetch} has therefore copied if they exist. */
     private final Set<Path> fetched = new HashSet<>();
 
     ScratchTree(Path tree, Path scratch, Notes notes) throws IOException {
@@ -63,7 +73,10 @@ final class ScratchTree {
         this.notes = notes;
     }
 
-    /** Whether a path, read as text, names something below the directory that it is relative to. */
+    /**
+     * Whether a path is relative, and has no component {@code ..} or {@code .git}. This looks only at the text of the
+     * path, and not at symbolic links.
+     */
     static boolean staysInside(String path) {
         try {
             return !path.isEmpty()
@@ -75,7 +88,8 @@ final class ScratchTree {
     }
 
     /**
-     * Applies a diff, and returns the files that it names, as they are afterwards.
+     * Applies a diff. Returns the new state of each file that the diff names, by its path: its content, or that it is
+     * deleted.
      *
      * @throws BadInput with one line for each hunk that fails
      */
@@ -98,27 +112,31 @@ final class ScratchTree {
         Set<Path> paths = new HashSet<>();
         for (String path : diff.paths()) {
             if (!staysInside(path)) {
-                throw outside(path);
+                throw notInTreeError(path);
             }
             paths.add(Path.of(path).normalize());
         }
+        // A git diff that creates a link has a line such as "new file mode 120000".
         boolean makesLinks = diff.text().contains(" " + SYMLINK_MODE);
         for (Path path : paths) {
-            // No directory of the path may be a link, or become one through this very diff.
-            for (Path above = path.getParent(); above != null; above = above.getParent()) {
-                if (Files.isSymbolicLink(copy.resolve(above)) || (makesLinks && paths.contains(above))) {
-                    throw outside(path.toString());
+            // No directory above the file may be a link. Nor may this diff itself be able to make it a link.
+            for (Path ancestor = path.getParent(); ancestor != null; ancestor = ancestor.getParent()) {
+                if (Files.isSymbolicLink(copy.resolve(ancestor)) || (makesLinks && paths.contains(ancestor))) {
+                    throw notInTreeError(path.toString());
                 }
             }
         }
         return paths;
     }
 
-    private static BadInput outside(String path) {
+    private static BadInput notInTreeError(String path) {
         return new BadInput("the path " + path + " is not a source file inside the tree");
     }
 
-    /** Copies a file from the user's tree, unless an earlier patch has named it. */
+    /**
+     * Copies a file from the user's tree when a diff names it for the first time. Later diffs find the patched copy.
+     * Nothing is copied if the tree has no such file, which {@link Versions#read} reports as {@code DELETED}.
+     */
     private void fetch(Path path) throws IOException {
         if (fetched.add(path) && Versions.read(tree.resolve(path)).kind() != Overlay.Kind.DELETED) {
             Files.createDirectories(Directories.parent(copy.resolve(path)));
@@ -127,8 +145,8 @@ final class ScratchTree {
     }
 
     /**
-     * Reads the patched files, following no link. A file that no diff has named is refused: the tool has then read a
-     * name differently than we did.
+     * Reads the patched files, following no link. Throws if the directory has a file that no diff has named. GNU patch
+     * or git has then understood a path differently than our parser, so that path was never checked.
      */
     private Map<String, Overlay.Entry> readPatchedFiles(Set<Path> paths) throws IOException {
         Set<Path> present;
@@ -139,7 +157,7 @@ final class ScratchTree {
         }
         for (Path path : present) {
             if (!fetched.contains(path)) {
-                throw outside(path.toString());
+                throw notInTreeError(path.toString());
             }
         }
         Map<String, Overlay.Entry> files = new HashMap<>();
@@ -189,7 +207,7 @@ final class ScratchTree {
     private List<String> readPatchOutput(String output) {
         List<String> failures = new ArrayList<>();
         String file = "";
-        // GNU patch breaks some of its sentences before "which".
+        // GNU patch breaks some of its sentences before "which". Join them, so that each message is one line.
         for (String line : output.replace(",\nwhich", ", which").lines().toList()) {
             Matcher named = CURRENT_FILE.matcher(line);
             Matcher fuzz = FUZZ.matcher(line);
@@ -206,6 +224,7 @@ final class ScratchTree {
             } else if (line.startsWith("No file to patch")) {
                 failures.add("the tree has no " + file);
             } else if (!NOISE.matcher(line).matches()) {
+                // Pass on any other message, but reword it to fit into our error, which already names the patch.
                 failures.add(line.replace("  Skipping patch.", "").replace("The next patch", "it"));
             }
         }

@@ -12,7 +12,9 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The output of {@code gcc -E}, split into top-level {@link Declaration}s. A {@link Parser} makes it.
+ * The output of {@code gcc -E}, split into top-level {@link Declaration}s. The build compares these declarations before
+ * and after a change to a header, to see whether an object file can be reused. A {@link Parser} makes the instances. An
+ * instance holds either a whole output, or one piece of an output that the parser caches.
  *
  * <p>The output consists of code, pragmas and <em>line markers</em> such as {@code # 12 "mm/swap.h" 2}, which give the
  * number and the file of the next line. Code is split into tokens for a {@link DeclarationBuilder}, which tells where
@@ -26,9 +28,12 @@ public final class Preprocessed {
      */
     public static final String COUNTER = "PAGETWIN_COUNTER";
 
-    /** The characters of which operators with several characters consist. */
+    /** The characters that may form an operator of several characters, such as {@code ->} or {@code <<=}. */
     private static final String OPERATORS = "+-<>=&|!/%^.:";
-    /** C's other spellings of braces and square brackets, which would upset the counting of brackets. */
+    /**
+     * C's digraphs {@code <%}, {@code %>}, {@code <:} and {@code :>}. They are other spellings of braces and square
+     * brackets, and would upset the counting of brackets.
+     */
     private static final Pattern DIGRAPH = Pattern.compile("<[%:]|[%:]>");
 
     private final List<Declaration> declarations = new ArrayList<>();
@@ -53,6 +58,7 @@ public final class Preprocessed {
      * wherever it enters or leaves a file, and each distinct piece of a header is parsed only once.
      */
     public static final class Parser {
+        /** Turns gcc's name of a file into its path in the kernel tree. */
         private final UnaryOperator<String> treePath;
         /** The parsed pieces of headers, by their text. */
         private final Map<String, Preprocessed> pieces = new HashMap<>();
@@ -83,8 +89,13 @@ public final class Preprocessed {
             return whole;
         }
 
-        /** Finds the next line marker that enters or leaves a file. Such a marker has flags after the name. */
+        /**
+         * Returns the offset of the next line marker that enters or leaves a file, or else the end of the output. Such
+         * a marker has a flag after the file name, as in {@code # 12 "mm/swap.h" 2}. A marker that only changes the
+         * line number ends with the file name's closing quote.
+         */
         private static int endOfPiece(String output, int start) {
+            // "at" is the offset of the newline before a marker.
             for (int at = output.indexOf("\n# ", start); at >= 0; at = output.indexOf("\n# ", at + 1)) {
                 int endOfMarker = output.indexOf('\n', at + 1);
                 boolean endsWithFileName = output.startsWith("\"", endOfMarker - 1);
@@ -106,6 +117,8 @@ public final class Preprocessed {
             if (piece == null) {
                 piece = new Preprocessed(this);
                 piece.read(text);
+                // Only the text of a header is likely to come again. A piece that ends inside a declaration cannot be
+                // shared, since the next piece adds to that declaration.
                 boolean isCacheable = piece.unfinished == null && piece.file.endsWith(".h");
                 if (isCacheable) {
                     pieces.put(text, piece);
@@ -142,16 +155,21 @@ public final class Preprocessed {
         return marker.substring(marker.indexOf('"') + 1, marker.lastIndexOf('"'));
     }
 
-    /** Reads a line marker or a pragma. The {@code #define} and {@code #undef} lines of {@code gcc -dU} are skipped. */
+    /**
+     * Reads a line marker or a pragma. With {@code -dU}, gcc also lists the macros that were used, in {@code #define}
+     * and {@code #undef} lines. These lines are skipped.
+     */
     private void readDirective(String text) {
         if (text.startsWith("# ")) {
             int numberStart = "# ".length();
             int nextLine = Integer.parseUnsignedInt(text, numberStart, text.indexOf(' ', numberStart), 10);
-            // The caller adds 1 after each line, also after this marker.
+            // Subtract 1, because read() increments the number after each line, and also after this marker.
             line = nextLine - 1;
             file = parser.treePath.apply(markedFile(text));
             files.add(file);
         } else if (!text.startsWith("#define ") && !text.startsWith("#undef ")) {
+            // A pragma between declarations counts as a declaration of its own. A pragma inside a declaration becomes
+            // part of it.
             boolean standsAlone = unfinished == null;
             currentDeclaration().addPragma(text);
             if (standsAlone) {
@@ -162,12 +180,14 @@ public final class Preprocessed {
 
     private void readCode(String text) throws MustCompile {
         if (unfinished != null && !text.isBlank()) {
+            // Tell the builder on which line its declaration goes on.
             unfinished.moveTo(file, line);
         }
         Lexer lexer = new Lexer(text);
         while (lexer.next()) {
             switch (lexer.kind()) {
                 case WORD -> {
+                    // A raw string starts with R" and has its own rules for quoting, which the lexer does not know.
                     boolean endsInRBeforeQuote = text.startsWith("R\"", lexer.end() - 1);
                     if (endsInRBeforeQuote) {
                         throw new MustCompile("may have a raw string");
@@ -182,7 +202,8 @@ public final class Preprocessed {
     }
 
     private void readPunctuation(Lexer lexer) throws MustCompile {
-        // Adjacent operators count as one token, so that a space between them counts as a change.
+        // Join adjacent operator characters into one token. Otherwise "a++ + b" and "a + ++b" would give the same
+        // tokens.
         lexer.joinAdjacent(OPERATORS);
         String token = lexer.text();
         // The lexer returns a quote as punctuation only if it has no closing quote.
@@ -199,7 +220,7 @@ public final class Preprocessed {
     }
 
     private static boolean hasDigraph(String operators) {
-        // Few operators have these characters, and the pattern is slow.
+        // The regex is slow, so test first for the two characters of which every digraph has one.
         boolean possible = operators.indexOf('%') >= 0 || operators.indexOf(':') >= 0;
         return possible && DIGRAPH.matcher(operators).find();
     }

@@ -26,7 +26,9 @@ import java.util.stream.Stream;
 
 /**
  * Formats a kernel counterexample as plain text that fits in a mail: a title, the numbered calls, the failure, and a
- * legend of the calls. A "!" marks the failing call. The calls of a race stand in two columns, one for each thread.
+ * legend of the calls. A "!" marks the failing call. A <i>step</i> is one call, or a <i>race</i>: a first call that is
+ * preempted after a delay, while further calls run in a second thread. The calls of a race stand in two columns, one
+ * for each thread.
  */
 public final class KernelCexText {
     /** The advice for a failure that is {@link Failure#sensitive()}. */
@@ -38,13 +40,13 @@ public final class KernelCexText {
     static final int WIDTH = 78;
 
     /** The width of each of the two columns of a race. */
-    private static final int COLUMN = (WIDTH - " | ".length()) / 2;
+    private static final int COLUMN_WIDTH = (WIDTH - " | ".length()) / 2;
 
     /** The column at which the meanings in the legend begin. */
     private static final int LEGEND_INDENT = 16;
 
     /** The two source locations of a race, when neither is known; see {@link #races}. */
-    private static final List<String> NO_PLACES = List.of("", "");
+    private static final List<String> UNKNOWN_LOCATIONS = List.of("", "");
 
     private KernelCexText() {}
 
@@ -63,19 +65,20 @@ public final class KernelCexText {
             earlier.get(i).toString().lines().forEach(line -> lines.addAll(wrap("      ", line)));
             lines.add("");
         }
+        // Then comes the failing program, which is the last program: its heading, its settings and its calls.
         lines.addAll(KernelCex.heading(cex.finding(), earlier.size()));
         lines.addAll(wrap("      ", program.setup().toString()));
         int number = 1;
         for (Step step : program.steps()) {
             lines.addAll(
                     step.race()
-                            ? raceLines(step, number, failure, NO_PLACES)
+                            ? raceLines(step, number, failure, UNKNOWN_LOCATIONS)
                             : callLines(step.first(), number, failure, WIDTH));
             number += step.calls().size();
         }
         lines.add("");
         String heading = earlier.isEmpty() ? "FAIL: " : "FAIL in program " + (earlier.size() + 1) + ": ";
-        // A mere change of behaviour is not headed "FAIL".
+        // A CHANGE only says that the patched kernel behaves differently, so it is not headed "FAIL".
         lines.addAll(wrap(failure.kind() == Failure.Kind.CHANGE ? "" : heading, failure.text()));
         failure.rationale().forEach(line -> lines.addAll(wrap("      ", line)));
         failure.fullDetail().lines().forEach(line -> lines.addAll(wrap("      ", line)));
@@ -89,7 +92,7 @@ public final class KernelCexText {
      * Formats a counterexample for a mail from which {@link KernelMail} can extract it again. The mail contains the
      * .cex file, so the calls and the stack are not listed a second time.
      *
-     * @param pages the text that describes the pages that differ between base and patch
+     * @param pages lines that say how the program's pages differ between the kernels without and with the patch
      */
     public static List<String> forMail(KernelCex cex, List<String> pages) {
         List<String> lines = new ArrayList<>(wrap("", title(cex)));
@@ -103,6 +106,7 @@ public final class KernelCexText {
         }
         lines.addAll(
                 List.of("", "The .cex file follows. pagetwin linux replay also takes this whole mail instead.", ""));
+        // portable() removes the absolute paths of this machine.
         cex.portable().print().lines().forEach(lines::add);
         lines.add("");
         lines.addAll(pages);
@@ -133,6 +137,7 @@ public final class KernelCexText {
             used.add(call.type().text());
             call.shownArgs().forEach(arg -> used.add(arg.text() + "="));
         }
+        // List all calls and all arguments, which fixes their order in the legend, and then keep only the used ones.
         Map<String, String> legend = new LinkedHashMap<>();
         CallTable.rows().forEach(row -> legend.put(row.type().text(), row.meaning()));
         Stream.of(Arg.values()).forEach(arg -> legend.put(arg.text() + "=", arg.meaning()));
@@ -150,9 +155,13 @@ public final class KernelCexText {
         return "Linux " + cex.kernel() + ", " + cex.pageSize() / 1024 + "K pages";
     }
 
-    /** A found or allowed value of a mismatch, such as {@code tag 3} or {@code fault SIGBUS}. */
+    /**
+     * Formats a value that a call has seen, or should have seen, such as {@code tag 3} or {@code fault SIGBUS}. The
+     * mismatch tells which kind of value it is.
+     */
     public static String value(Violation.Mismatch mismatch, long value) {
         ReproducerCheck.Seen field = ReproducerCheck.field(mismatch);
+        // TORN stands for bytes that match no value that a program can store.
         if (field == ReproducerCheck.Seen.DATA && value == Content.TORN) {
             return "mixed bytes";
         }
@@ -163,16 +172,18 @@ public final class KernelCexText {
     /**
      * Formats only the races of a failing program.
      *
-     * @param places gives two source locations for the index of a race's first call: where that call was preempted, and
-     *     where it goes on. Either may be empty.
+     * @param locations takes the index of a race's first call, counted from 0. Returns a list of two locations in the
+     *     kernel's source: where that call was preempted, and where it goes on afterwards. A location that is not known
+     *     is an empty string.
      */
-    public static List<String> races(Finding finding, IntFunction<List<String>> places) {
+    public static List<String> races(Finding finding, IntFunction<List<String>> locations) {
         List<String> lines = new ArrayList<>();
         int index = 0;
         for (Step step : finding.program().steps()) {
+            // A sleep is not preempted in the middle of any work, so its race has nothing to show.
             boolean isRaceToShow = step.race() && step.first().type() != CallType.SLEEP;
             if (isRaceToShow) {
-                lines.addAll(raceLines(step, index + 1, finding.failure(), places.apply(index)));
+                lines.addAll(raceLines(step, index + 1, finding.failure(), locations.apply(index)));
             }
             index += step.calls().size();
         }
@@ -180,10 +191,10 @@ public final class KernelCexText {
     }
 
     /** The lines that name a source location in the left column; none if it is not known. */
-    private static List<String> locationLines(String verb, String place) {
-        return place.isEmpty()
+    private static List<String> locationLines(String verb, String location) {
+        return location.isEmpty()
                 ? List.of()
-                : Wrap.words("      ", verb + place, COLUMN).stream()
+                : Wrap.words("      ", verb + location, COLUMN_WIDTH).stream()
                         .map(line -> columns(line, ""))
                         .toList();
     }
@@ -192,18 +203,18 @@ public final class KernelCexText {
      * Formats one race. The first call is on the left, and the calls that run while it is preempted are on the right.
      *
      * @param number the number of the first call
-     * @param places as in {@link #races}
+     * @param locations where the first call was preempted and where it goes on; see {@link #races}
      */
-    private static List<String> raceLines(Step step, int number, Failure failure, List<String> places) {
-        String divider = "-".repeat(COLUMN) + "-+-" + "-".repeat(COLUMN);
+    private static List<String> raceLines(Step step, int number, Failure failure, List<String> locations) {
+        String divider = "-".repeat(COLUMN_WIDTH) + "-+-" + "-".repeat(COLUMN_WIDTH);
         List<String> lines = new ArrayList<>(List.of(divider, columns("      thread 1", "      thread 2"), divider));
-        callLines(step.first(), number, failure, COLUMN).forEach(line -> lines.add(columns(line, "")));
-        String preemptedAfter = places.get(0);
-        String goesOnTo = places.get(1);
+        callLines(step.first(), number, failure, COLUMN_WIDTH).forEach(line -> lines.add(columns(line, "")));
+        String preemptedAfter = locations.get(0);
+        String goesOnTo = locations.get(1);
         lines.addAll(locationLines("preempted after ", preemptedAfter));
         lines.add(columns("      ...", "      (" + step.first().get(Arg.DELAY) + " ns later)"));
         for (int i = 1; i < step.calls().size(); i++) {
-            callLines(step.calls().get(i), number + i, failure, COLUMN)
+            callLines(step.calls().get(i), number + i, failure, COLUMN_WIDTH)
                     .forEach(line -> lines.add(columns("      ...", line)));
         }
         lines.addAll(locationLines("goes on to ", goesOnTo));
@@ -221,7 +232,7 @@ public final class KernelCexText {
 
     /** One line of a race, with a text for each thread. */
     private static String columns(String left, String right) {
-        return (pad(left, COLUMN) + " | " + right).stripTrailing();
+        return (pad(left, COLUMN_WIDTH) + " | " + right).stripTrailing();
     }
 
     private static String pad(String text, int width) {

@@ -25,23 +25,30 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Reads the {@link Timeline} of a failing program on one kernel: the state of its pages after each step.
+ * Reads the {@link Timeline} of a failing program on one kernel: the state of its pages after each step. A step is one
+ * call, or calls that race. Calls are numbered from 1.
  *
  * <p>Looking at pages takes guest time and makes PTEs young, which could shift a race or hide the bug. So each step
  * gets a run of its own. Up to that step, the run is exactly like the failing run. It then makes <i>probes</i>, calls
  * that observe and read the pages, and is discarded.
  *
  * <p>The probes give what procfs shows. The <i>plugin</i>, our extension of QEMU, adds swap counts and saved tags from
- * the kernel's memory where it can. A {@link Pause} is the end of a step, and the {@link ReadingPlan} lists them.
+ * the kernel's memory where it can. A {@link Pause} stands for a step after which the pages are read; it has the
+ * numbers of the step's first and last call. The {@link ReadingPlan} lists the pauses.
  *
- * <p>The runs bypass the runner's oracles, and count towards neither a budget nor the coverage.
+ * <p>{@code vm.save()} takes a snapshot of the guest, and {@code vm.restore()} returns to the latest snapshot.
+ * {@code vm.runTo()} runs a program up to a call. Its trace ends with {@code PAUSED} if the program has got there.
+ *
+ * <p>These runs use the VM directly. So the {@link Runner} does not check them, and they count towards neither a budget
+ * nor the coverage.
  */
 final class TimelineReader {
     private final ReadingPlan plan;
     private final Program program;
 
     /**
-     * The number of calls before the snapshot from which the failing run has started; 0 if it ran from its beginning.
+     * A search often starts a run from a snapshot in the middle of a program. This is the number of calls that had run
+     * before the failing run's snapshot; 0 if the failing run has started at the first call.
      */
     private final int savedAfter;
 
@@ -69,7 +76,8 @@ final class TimelineReader {
     /**
      * Reads as many steps as it can.
      *
-     * @param stallingCall a call that is known never to return, and is not run since that is slow; or 0
+     * @param stallingCall the number of a call that is known never to return, or 0 if there is none. That call is not
+     *     run, since waiting for the stall is slow
      */
     Timeline read(int stallingCall, Stop stop) {
         Runner runner = kernel.runner();
@@ -79,7 +87,7 @@ final class TimelineReader {
             runner.reset(program.setup());
         } catch (GuestException | Runner.Crash e) {
             notes.add("The reading ended early: " + e.getMessage() + ".");
-            // Whoever uses the runner next gets a guest that works.
+            // The guest may be broken. Close it, so that the runner's next user gets a new guest.
             runner.close();
         }
         explainUnreadFields();
@@ -88,11 +96,14 @@ final class TimelineReader {
 
     /** Reads the steps in their order, and stops with a note at the first one that cannot be read. */
     private void readSteps(Vm vm, int stallingCall, Stop stop) {
+        // slowBecause() gives the reason why this VM has no fast snapshots, or null if it has them.
         boolean lacksFastSnapshots = vm.slowBecause() != null;
         if (lacksFastSnapshots) {
             notes.add("No page was read, since each call would cost a boot: " + vm.slowBecause() + ".");
             return;
         }
+        // The failure may need other programs to run first in the same boot. Run them once, and start each later run
+        // from a snapshot after them.
         List<Program> earlier = plan.finding().earlier();
         if (!earlier.isEmpty()) {
             earlier.forEach(before -> vm.run(before, /* profile= */ false));
@@ -108,7 +119,8 @@ final class TimelineReader {
                 saveAsTheFailingRunDid(vm);
                 needsSnapshot = false;
             }
-            Trace.End end = pause.has(stallingCall) ? Trace.End.STALLED : readStep(vm, pause);
+            boolean stepStalls = pause.has(stallingCall);
+            Trace.End end = stepStalls ? Trace.End.STALLED : readStep(vm, pause);
             if (end != Trace.End.PAUSED) {
                 sensitive |= end == Trace.End.PANICKED || end == Trace.End.STALLED;
                 notes.add("No page was read from call " + pause.first() + " on: " + reason(end) + ".");
@@ -138,12 +150,14 @@ final class TimelineReader {
     }
 
     /**
-     * Runs the program to the end of a step, and records its pages. All pages are observed before any content is read,
-     * since a read changes them. Returns {@code PAUSED} on success, and otherwise how the run has ended.
+     * Runs the program to the end of a step, and records its pages. The first probes only <i>observe</i>: they report
+     * the state of a page without touching it. The contents are read only after all pages were observed, since a read
+     * changes that state. Returns {@code PAUSED} on success, and otherwise how the run has ended.
      */
     private Trace.End readStep(Vm vm, Pause pause) {
         List<PageAddress> addresses = plan.addresses(pause);
         List<Call> probes = new ArrayList<>();
+        // With view=each, an observe call reports the state of each page in its range, here of one page.
         addresses.forEach(address -> probes.add(address.call(CallType.OBSERVE).with(Arg.VIEW, "each")));
         Program observing = withProbesAfter(probes, pause);
         vm.restore();
@@ -153,9 +167,11 @@ final class TimelineReader {
         }
         Map<PageAddress, PageWords> observed = new TreeMap<>();
         for (PageAddress address : addresses) {
-            // The number of the probe for this address. The probes follow the last call of the step.
+            // The probes follow the step's last call, in the order of the addresses. So this is the call number of the
+            // probe for this address.
             int call = pause.last() + observed.size() + 1;
             observed.put(address, new PageWords(observing, trace, call, vm.pageSize()));
+            // states() has the plugin's readings of the kernel's memory, by call number.
             if (!trace.states().containsKey(call)) {
                 stepsWithoutState.add(pause.last());
             }
@@ -163,6 +179,7 @@ final class TimelineReader {
         Map<PageAddress, Content> contents = readContents(vm, pause, probes, observed);
         Map<PageAddress, PageReading> pages = new HashMap<>();
         observed.forEach((address, words) -> {
+            // memory() is the specification's view of the address spaces after the step.
             Vma vma = pause.memory().vma(address.mm(), address.va());
             pages.put(address, words.reading(vma, contents.get(address), kernel.isFullyReadable()));
         });
@@ -176,7 +193,9 @@ final class TimelineReader {
         return Trace.End.PAUSED;
     }
 
-    /** Continues the paused run with reads of the pages that need no fault. Notes if a value may be another owner's. */
+    /** Continues the paused run, and returns the data and tags of each page that can be read without a fault. Sets {@link #sensitive} if a page holds a wrong value that may come from another process.
+     *
+     * @param observations the probes that have already run */
     private Map<PageAddress, Content> readContents(
             Vm vm, Pause pause, List<Call> observations, Map<PageAddress, PageWords> observed) {
         List<Call> probes = new ArrayList<>(observations);
@@ -196,12 +215,14 @@ final class TimelineReader {
         Trace trace = vm.runTo(reading, pause.last() + probes.size(), /* profile= */ false);
         // The runner has not judged this run, so check here whether it has read a wrong value.
         Outcome unjudged = new Outcome(reading, trace, /* judged= */ 0, List.of(), /* abandoned= */ null);
+        // observed() compares what the calls have seen with the specification, and returns the failure or null.
         Failure wrong = unjudged.observed(vm.pageSize());
         sensitive |= wrong != null && wrong.sensitive();
         Map<PageAddress, Content> contents = new HashMap<>();
         callNumbers.forEach((address, call) -> {
             Trace.Completion completion = trace.completion(call);
             if (completion != null) {
+                // The read covers one page. Keep its content unless the access has faulted.
                 completion.seen().pages().stream()
                         .filter(access -> access.fault() == Observation.Fault.NONE)
                         .forEach(access -> contents.put(address, access.content()));
@@ -211,8 +232,9 @@ final class TimelineReader {
     }
 
     /**
-     * Inserts probes into the program after a step. The later calls never run, but must stay: the executor, our program
-     * in the guest, starts a program differently if it contains a race.
+     * Inserts probes into the program after a step. The calls after the probes never run, but must not be removed. The
+     * executor, our program in the guest, starts a program differently if that program contains a race anywhere.
+     * Removing a later race would thus change the run.
      */
     private Program withProbesAfter(List<Call> probes, Pause pause) {
         List<Call> calls = new ArrayList<>(program.calls());
@@ -226,11 +248,14 @@ final class TimelineReader {
             return;
         }
         String unread = "Swap counts, saved tags and exclusive bits were not read";
-        if (program.setup().has(Arg.CPUS)) {
+        boolean hasSecondCpu = program.setup().has(Arg.CPUS);
+        if (hasSecondCpu) {
             notes.add(unread + ": the second CPU could be changing them.");
         } else if (!kernel.isFullyReadable()) {
-            notes.add(
-                    (stepsWithoutState.isEmpty() ? "Saved tags were not read" : unread) + ": " + kernel.limit() + ".");
+            // The plugin cannot read everything on this kernel, and limit() says why. If the plugin has read a state
+            // after every step, only the saved tags are missing.
+            String missing = stepsWithoutState.isEmpty() ? "Saved tags were not read" : unread;
+            notes.add(missing + ": " + kernel.limit() + ".");
         } else if (!stepsWithoutState.isEmpty()) {
             notes.add(unread + " after call " + PageAddress.ranges(List.copyOf(stepsWithoutState))
                     + ": the kernel was still at work on user memory.");

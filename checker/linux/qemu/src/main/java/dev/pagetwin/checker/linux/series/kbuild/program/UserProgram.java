@@ -21,7 +21,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A program to run in the guest: an arm64 binary, one or more C files, or a kernel selftest. The user names one with a
- * command such as {@code DEBUG=1 main.c util.c --fast}, which {@link #parse} reads. {@link ProgramBuilder} compiles it.
+ * command such as {@code DEBUG=1 main.c util.c --fast}, which {@link #parse} reads. {@link ProgramBuilder} compiles the
+ * program. In the same place the user may instead name a <i>litmus test</i>, a text file in pagetwin's own test
+ * language, which is no program in this sense.
  *
  * @param environment its environment variables, each as {@code NAME=VALUE}
  * @param file the C file or binary; for a selftest, its C file relative to the tree
@@ -40,9 +42,10 @@ public record UserProgram(
      */
     public static final String ONLY_AS_INIT = "It runs only as init of an arm64 virtual machine.";
 
+    /** The directory of the selftests in a kernel tree. */
     public static final String SELFTESTS = "tools/testing/selftests/";
 
-    /** An {@code #include "..."} with a relative path, which is the group. */
+    /** An {@code #include "..."} of a header with a relative path. Group 1 is the path. */
     private static final Pattern INCLUDE = Pattern.compile("#\\s*include\\s*\"([\\w.][\\w./+-]*\\.h)\"");
 
     private static final Pattern SCRIPT = Pattern.compile(".*\\.(sh|py|pl)");
@@ -52,7 +55,10 @@ public record UserProgram(
     /** A main function, or the macro of the selftests that defines one. */
     private static final Pattern MAIN = Pattern.compile("\\bmain\\s*\\(|TEST_HARNESS_MAIN");
 
-    /** The files of other languages, headers, and objects. A litmus test may have any other name. */
+    /**
+     * The names of files that are refused: sources in other languages, headers and object files. They are listed
+     * because a file with an unknown suffix is taken for a litmus test.
+     */
     private static final Pattern OTHER_SOURCE =
             Pattern.compile(".*\\.(cc|cpp|cxx|c\\+\\+|C|h|hh|hpp|[sS]|rs|go|zig|[oa])");
 
@@ -62,7 +68,7 @@ public record UserProgram(
     private static final int HEADER_BYTES = 4096;
     /** The offset of {@code e_machine} in an ELF header. */
     private static final int MACHINE_OFFSET = 18;
-    /** {@code EM_AARCH64}. */
+    /** {@code EM_AARCH64}, the value of {@code e_machine} for arm64. Only its low byte is compared. */
     private static final char AARCH64 = 183;
     /** The longest command that a user may give: half of the guest's buffer for it. */
     private static final int MAX_COMMAND_BYTES = Protocol.COMMAND_SIZE / 2;
@@ -76,7 +82,8 @@ public record UserProgram(
      * Parses a command: optional {@code NAME=VALUE} words, a file, optionally more C files, and then the arguments, all
      * separated by spaces. Returns empty if the file is no program, and so may be a litmus test.
      *
-     * @param linux the tree of {@code --tree}, or null. Its selftests need not exist before the series is applied.
+     * @param linux the kernel tree under test, given with {@code --tree}, or null. A selftest in that tree need not
+     *     exist yet, since the patch series may add it.
      * @throws BadInput for a missing C file, a binary for another machine, or too many arguments
      */
     public static Optional<UserProgram> parse(String text, @Nullable Path linux) {
@@ -87,7 +94,10 @@ public record UserProgram(
                         environment, program.file, program.moreSources, program.arguments, program.tree));
     }
 
-    /** Returns the {@code NAME=VALUE} words that start a command. The last word and an existing file never count. */
+    /**
+     * Returns the {@code NAME=VALUE} words that start a command. The name of an existing file is no variable, even if
+     * it contains "=". Neither is the last word, since a command needs a program.
+     */
     private static List<String> leadingVariables(List<String> words) {
         return words.stream()
                 .limit(words.size() - 1)
@@ -114,9 +124,11 @@ public record UserProgram(
             }
             return Optional.of(new UserProgram(file, arguments, /* tree= */ null));
         }
-        // Where tools/testing/selftests/ starts in the path, or 0 if the file is not below such a directory.
-        int selftestsStart = path.lastIndexOf("/" + SELFTESTS) + 1;
-        if (selftestsStart > 0 && !path.endsWith(".litmus")) {
+        // A file below tools/testing/selftests/ is a selftest. Its path is split there, into the kernel tree and the
+        // path within that tree.
+        int slashBeforeSelftests = path.lastIndexOf("/" + SELFTESTS);
+        if (slashBeforeSelftests >= 0 && !path.endsWith(".litmus")) {
+            int selftestsStart = slashBeforeSelftests + 1;
             // A selftest may be named by its binary, which has the name of its C file without the suffix.
             String missingSuffix = Directories.name(file).contains(".") ? "" : ".c";
             Path source = Path.of(path.substring(selftestsStart) + missingSuffix);
@@ -131,6 +143,7 @@ public record UserProgram(
                     file + ": is neither a litmus test nor a program in C; build it for arm64, and give the binary");
         }
         if (!path.endsWith(".c")) {
+            // The caller will try to read the file as a litmus test.
             return Optional.empty();
         }
         if (firstBytes.contains(ONLY_AS_INIT)) {
@@ -165,7 +178,8 @@ public record UserProgram(
     }
 
     /**
-     * Returns the files that a command for {@link #parse} names. They need not exist or be well-formed.
+     * Returns the program files that a command names, without its variables and arguments. Unlike {@link #parse}, this
+     * does not check that the files exist or are programs.
      *
      * @throws BadInput for too many arguments
      */
@@ -211,6 +225,7 @@ public record UserProgram(
     /** Returns the readable headers in the directory of a source file. */
     private static List<Path> headersBeside(Path source) {
         String[] names = Directories.parent(source).toFile().list((directory, name) -> name.endsWith(".h"));
+        // list() returns null if the directory cannot be read.
         return names == null
                 ? List.of()
                 : Stream.of(names)
@@ -232,8 +247,8 @@ public record UserProgram(
     }
 
     /**
-     * Returns the first bytes of a readable regular file, or else an empty string. A pipe is not read, since that would
-     * consume its contents.
+     * Returns the first bytes of a readable regular file, one character for each byte, or else an empty string. A pipe
+     * is not read, since that would consume its contents.
      */
     private static String readStart(Path file) {
         try (InputStream in = Files.isRegularFile(file) ? Files.newInputStream(file) : InputStream.nullInputStream()) {
