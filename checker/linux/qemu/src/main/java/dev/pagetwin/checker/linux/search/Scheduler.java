@@ -11,13 +11,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The main loop of a search. It asks the {@link Source}s for jobs, has an {@link Engine} run them, and passes each
- * result to the {@link Corpus}, to the job's source and to a {@link Listener}.
+ * The main loop of a search. It asks the {@link Source}s, which generate tests, for jobs, and has an {@link Engine} run
+ * the jobs. It passes each result to the job's source, to a {@link Listener}, and to the {@link Corpus}, which holds
+ * what the search has learnt.
  *
- * <p>The budget is counted in the steps of {@link SearchBudget}. Each source has a weight, and the next job comes from
- * the source that has spent the fewest steps for its weight. Sources that do not
- * {@link Source#steersSearch steer the search} are the exception. Their results do not influence which other jobs are
- * planned. They run one job at a time, and their steps do not count against the budget.
+ * <p>Work is counted in <em>steps</em>; a step is about the cost of one system call. Each source has a weight, and the
+ * next job comes from the source that has spent the fewest steps for its weight.
+ *
+ * <p>Most sources {@link Source#steersSearch steer the search}: their results go into the corpus at once, and so
+ * influence the later jobs. The other sources run on the side. Each has one job at a time, its steps do not count
+ * against the budget, and the corpus gets its results only when the search has ended.
  *
  * <p>Results are taken in the order of submission, and the number of jobs planned ahead depends only on the steps
  * spent. So the same jobs run on any engine, with any number of threads.
@@ -35,22 +38,28 @@ public final class Scheduler {
 
         void progress(long spent, long budget);
 
-        /** Whether the search goes on to {@link SearchBudget#extended}. */
+        /** Whether the search should go on after its normal budget, up to {@link SearchBudget#extended}. */
         default boolean wantsMore(Corpus corpus) {
             return false;
         }
     }
 
-    /** A source that gets steps in proportion to its weight. The steps that it does not use go to the other sources. */
+    /**
+     * A source with its weight. The steering sources divide the steps in proportion to their weights, and the steps
+     * that one of them does not use go to the others. For any other source, the weight is a percentage: the source may
+     * spend that share of the steps that the steering sources have spent.
+     *
+     * <p>The {@code strategy} is the name under which the report lists the source's work.
+     */
     public record Share(Strategy strategy, int weight, Source source) {}
 
     /**
      * The statistics of one strategy.
      *
      * @param run the number of tests, in {@link Strategy#unit}
-     * @param possible how many tests there are in all; see {@link Source#possible}
+     * @param possible how many tests there are in all, or 0 if that is unknown
      * @param cost in steps
-     * @param leftOut the tests that were not run; see {@link Source#leftOut}
+     * @param leftOut the numbers of tests that were not run, by a description of those tests
      */
     public record Row(Strategy strategy, long run, long possible, long cost, Map<String, Long> leftOut) {}
 
@@ -69,7 +78,10 @@ public final class Scheduler {
             return share.source().steersSearch();
         }
 
-        /** The steps for each unit of weight, once the running jobs and one more have ended. */
+        /**
+         * The steps that the source will have spent per unit of weight if it gets one more job. The running jobs and
+         * that further job are counted at the nominal cost of a job.
+         */
         double load() {
             return (spent + (runningJobs + 1.0) * SearchBudget.STEPS_PER_JOB) / share.weight();
         }
@@ -100,6 +112,7 @@ public final class Scheduler {
     public static void runAll(Source source, Engine engine, Stop stop) {
         Deque<Job> submitted = new ArrayDeque<>();
         while (!stop.requested()) {
+            // Submit jobs while there is room and the source has any. Otherwise wait for the oldest job.
             Job job = submitted.size() < JOBS_AHEAD ? source.next() : null;
             if (job != null) {
                 submitted.add(job);
@@ -149,16 +162,17 @@ public final class Scheduler {
     }
 
     /**
-     * Submits jobs. First, each source that does not steer the search gets a job if one is due. Then the other sources
-     * get as many jobs as may run at a time.
+     * Submits jobs. First, each source that runs on the side gets a job, if it has no running job and has not exceeded
+     * its percentage. Then the steering sources get as many jobs as may run at a time.
      */
     private void submitJobs(long limit, Engine engine) {
-        // Towards the end, only jobs that will still run are planned.
+        // Near the end of the budget, fewer jobs are planned ahead, so that little work is submitted and never used.
+        // Only half of the remaining budget is planned, and at least one job.
         long jobsLeftInBudget = (limit - spent) / SearchBudget.STEPS_PER_JOB;
         long maxJobsAhead = SearchBudget.window(spent);
         long maxRunningJobs = Math.min(maxJobsAhead, 1 + jobsLeftInBudget / 2);
         for (Account account : accounts) {
-            // The weight of a source that does not steer the search is a percentage of the search's steps.
+            // This is account.spent / spent <= weight / 100, without a division.
             boolean isWithinShare = account.spent * PERCENT <= spent * account.share.weight();
             boolean mayRunExtraJob = account.runningJobs == 0 && isWithinShare;
             if (!account.steersSearch() && mayRunExtraJob) {
@@ -179,7 +193,10 @@ public final class Scheduler {
                 .sum();
     }
 
-    /** Submits a job of the source that has had the least of its share. Returns false if no source has one. */
+    /**
+     * Submits a job of the steering source with the lowest {@link Account#load}. A source without a job is passed over.
+     * Returns false if no steering source has a job.
+     */
     private boolean submitLeastServed(Engine engine) {
         List<Account> byLoad = new ArrayList<>(accounts);
         byLoad.sort(Comparator.comparingDouble(Account::load));
@@ -191,7 +208,7 @@ public final class Scheduler {
         return false;
     }
 
-    /** Returns false if the account's source has no job. */
+    /** Submits the next job of an account's source. Returns false if the source has no job. */
     private boolean submitNext(Account account, Engine engine) {
         Job job = account.share.source().next();
         if (job == null) {
@@ -213,7 +230,9 @@ public final class Scheduler {
             heldBack.add(result);
         }
         account.share.source().learn(finished.job, result);
-        long cost = result.steps() + listener.take(strategy, result);
+        long stepsOfJob = result.steps();
+        long stepsOfJudging = listener.take(strategy, result);
+        long cost = stepsOfJob + stepsOfJudging;
         throwIfQemuFailed(result);
         account.runningJobs--;
         account.testsRun += result.testsRun(strategy);
@@ -238,6 +257,7 @@ public final class Scheduler {
                 .toList();
     }
 
+    /** Sums the statistics of all sources that belong to a strategy. */
     private Row row(Strategy strategy) {
         long testsRun = 0;
         long possible = 0;
@@ -252,6 +272,7 @@ public final class Scheduler {
             }
         }
         // A total of 0 means that the number of possible tests is unknown. Otherwise it is at least the number run.
-        return new Row(strategy, testsRun, possible == 0 ? 0 : Math.max(testsRun, possible), cost, leftOut);
+        long possibleOrUnknown = possible == 0 ? 0 : Math.max(testsRun, possible);
+        return new Row(strategy, testsRun, possibleOrUnknown, cost, leftOut);
     }
 }

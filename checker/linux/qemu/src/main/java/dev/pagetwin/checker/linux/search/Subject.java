@@ -25,6 +25,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * state. {@link #enter} runs the path and <em>pauses</em> it, which saves a snapshot of the guest. {@link #resume} then
  * runs further calls from there.
  *
+ * <p>An {@link Outcome} is the judged result of a run. It is {@code paused()} if the program has passed so far, and can
+ * go on. In a race, a call's <em>delay</em> is the number of instructions after which an interrupt preempts it.
+ *
  * <p>Work is counted in the steps of the {@link SearchBudget}, which derive from guest instructions and not from time.
  * The count does not depend on earlier jobs, so a job costs the same on any worker.
  */
@@ -35,7 +38,10 @@ public final class Subject {
     /** The delay, in instructions, that the races of {@link #latency} ask for. */
     private static final int LATENCY_DELAY = 3000;
 
-    /** The races that measure {@link #latency}, of two calls each. Each mmap takes longer than its delay. */
+    /**
+     * The program that measures {@link #latency}. Each of its races is an mmap against a sleep. The mmap populates 64
+     * pages, so that it is still running when the interrupt arrives.
+     */
     private static final Program LATENCY_RACES = Program.parse("setup pages=64"
             + ("; mmap len=64 populate=yes race=1 delay=" + LATENCY_DELAY + "; sleep").repeat(LATENCY_SAMPLES));
 
@@ -48,13 +54,15 @@ public final class Subject {
     /** The runner's cost before this job began. */
     private final long startCost;
 
-    /** The results of {@link #profile}, keyed by the path followed by the call. */
+    /** The cached results of {@link #profile}. The key is the whole program: the path, and then the call. */
     private final Map<Program, Profile> profiles = new HashMap<>();
 
     /** The cost of entering and resuming paths, in guest instructions. Whole programs are counted by the runner. */
     private long instructions;
 
-    /** The path whose state the guest has saved, and whose work is counted already. */
+    /**
+     * The path at which the guest has its snapshot, and whose work is counted already. Null if there is no such path.
+     */
     private @Nullable Program enteredPath;
 
     /**
@@ -107,17 +115,20 @@ public final class Subject {
     }
 
     /**
-     * Runs the rest of a program that begins with the entered path. The setup of {@code program} decides whether the
-     * specification judges the results; see {@link Arg#UNCHECKED}. The setup of the path does not matter for that.
+     * Runs the rest of a program that begins with the entered path.
+     *
+     * <p>The guest keeps the path's setup, which is the first line of a program and holds its settings. Only one
+     * setting is taken from {@code program}: {@link Arg#UNCHECKED}, which says that the specification does not judge
+     * the results.
      */
     public Outcome resume(Program path, Program program) {
         Program withSetupOfPath = new Program(path.setup(), program.calls());
-        Outcome outcome = runner.resume(withSetupOfPath, program.uses(Arg.UNCHECKED));
+        Outcome outcome = runner.resume(withSetupOfPath, /* unchecked= */ program.uses(Arg.UNCHECKED));
         countAndReport(outcome);
         return outcome;
     }
 
-    /** Enters a state and, if that succeeds, runs the program from there. */
+    /** Enters a path and, if that succeeds, runs the rest of the program from there. */
     public Outcome run(Program path, Program program) {
         Outcome start = enter(path);
         return start.paused() ? resume(path, program) : start;
@@ -132,22 +143,25 @@ public final class Subject {
     /**
      * Makes one call after a path, and observes its effect.
      *
-     * @param earlier null, or a program to run first. The kernel gets time to settle before the path starts.
+     * @param earlier another program to run before the path, or null for none
      * @param whole the path, the call, and then the calls that observe its effect
      */
     public Observed observe(@Nullable Program earlier, Program path, Program whole) {
         int callNumber = path.calls().size() + 1;
         Outcome outcome = earlier == null ? enter(path) : runner().pauseAfter(earlier, path);
         Map<String, Long> countersBefore = Map.of();
-        // The counters are read in a run of their own, so that reading them cannot affect the call.
+        // First run: read the system's counters as they are before the call. This is a run of its own, so that reading
+        // them cannot affect the call.
         if (outcome.paused()) {
             Program withCounterReads = path.then(counterReads(whole, callNumber));
-            if (!withCounterReads.equals(path)) {
+            boolean readsCounters = !withCounterReads.equals(path);
+            if (readsCounters) {
                 outcome = resume(path, withCounterReads);
-                countersBefore = Behaviour.of(withCounterReads, outcome.trace(), callNumber, Map.of())
+                countersBefore = Behaviour.of(withCounterReads, outcome.trace(), callNumber, /* startCounters= */ Map.of())
                         .counters();
             }
         }
+        // Second run: go back to the snapshot, and make the call and its observations.
         if (outcome.paused()) {
             runner.vm().restore();
             outcome = resume(path, whole);
@@ -156,8 +170,9 @@ public final class Subject {
     }
 
     /**
-     * Returns the calls of a program that read the system's counters after the tested call. They are changed to run in
-     * the process of the tested call, whose number {@code callNumber} is counted from 1.
+     * Returns the calls with which a program reads the system's counters after the tested call. The tested call has the
+     * number {@code callNumber}, counted from 1. The returned calls run in its process, since that process is sure to
+     * exist before the tested call too.
      */
     private static List<Call> counterReads(Program program, int callNumber) {
         return program.calls().stream()
@@ -199,10 +214,11 @@ public final class Subject {
         if (trace.end() != Trace.End.PAUSED || completion == null) {
             return null;
         }
-        // An exit cannot report its own duration.
+        // The duration is in instructions. An exiting process cannot report when it ended, so the whole run counts.
         long duration =
                 call.type() == CallType.EXIT ? trace.instructionsSincePause() : completion.end() - completion.start();
         int reachableByDelay = (int) Math.min(duration, Arg.DELAY.max());
+        // The points are the moments at which the call can be interrupted.
         return new Profile(trace.points(callNumber), reachableByDelay, trace.footprint(callNumber));
     }
 
@@ -223,6 +239,7 @@ public final class Subject {
             // Each race has two calls, the mmap first. Calls are counted from 1.
             int mmapCallNumber = 2 * sample + 1;
             int interruptTime = trace.interrupt(mmapCallNumber);
+            // A negative time means that no interrupt was seen.
             if (interruptTime >= 0) {
                 latencies.add(interruptTime - LATENCY_DELAY);
             }

@@ -25,12 +25,16 @@ import java.util.stream.IntStream;
 
 /**
  * Warns about settings of a litmus test that had no effect, which are called <em>idle</em> here. For example, a test
- * with {@code zswap=yes} in which zswap stores no page still passes, but has not tested what its author meant.
+ * with {@code zswap=yes} in which zswap stores no page still passes, but has not tested what its author meant. The
+ * settings are the arguments of the program's <em>setup</em> line; {@code setup.has(arg)} means that one is not at its
+ * default.
  *
  * <p>An instance examines one program. Some settings are judged by the program's calls alone. For the others, the
- * program runs again, and the kernel's event counters are read after it. A setting is reported only if it was idle in
- * every sampled run of a <em>family</em>. A test expands into cases, one for each choice of its parameters. The keyword
- * {@code any} marks parameters whose value should not matter. Cases that differ only in those parameters form a family.
+ * program runs again, and the kernel's event counters are read after it.
+ *
+ * <p>A test expands into <em>cases</em>, one for each choice of its parameters. The keyword {@code any} marks
+ * parameters whose value should not matter, and cases that differ only in those parameters form a <em>family</em>. A
+ * setting is reported only if it was idle in every sampled run of a family.
  */
 public final class IdleSettings {
     /** The calls that show that a test means to swap. */
@@ -66,6 +70,8 @@ public final class IdleSettings {
         Collection<List<Litmus.Case>> families = Litmus.families(test.cases());
         for (List<Litmus.Case> family : families) {
             Litmus.Case testCase = family.get(0);
+            // A family with missing runs is not judged, since the setting might have had an effect in one of those
+            // runs.
             if (family.stream().allMatch(column::isComplete)) {
                 Set<Program> programs = new LinkedHashSet<>();
                 family.forEach(choice -> programs.addAll(sampleRuns(choice, column)));
@@ -86,8 +92,10 @@ public final class IdleSettings {
     }
 
     /**
-     * Returns the warning about one setting. If the test names no swap device, the user has not written a swap setting.
-     * The warning about swap then gives only the reason, without "swap=... had no effect".
+     * Returns the warning about one setting.
+     *
+     * <p>A test that does not name a swap device gets one by default. The user has then written no {@code swap=}, so
+     * the warning about swap gives only the reason.
      */
     private static String describe(Arg setting, String reason, Litmus.Case testCase, boolean namesSwap) {
         String value = setting.text(testCase.program().setup().get(setting));
@@ -96,8 +104,9 @@ public final class IdleSettings {
     }
 
     /**
-     * Returns the programs to examine for a case: the first run that had each outcome. A race or an injected failure
-     * may have cut those runs short, so the case's program without races and injected failures is added.
+     * Returns the programs to examine for a case. For each distinct result of the case, a tally holds the program of
+     * the first run with that result. A race or an injected failure may have cut those runs short, so the case's
+     * program without races and injected failures is added.
      */
     private static Set<Program> sampleRuns(Litmus.Case testCase, Column column) {
         Set<Program> programs = new LinkedHashSet<>();
@@ -110,6 +119,7 @@ public final class IdleSettings {
 
     /** Returns the settings that were idle in each of the programs, with the reasons from the first. */
     private static Map<Arg, String> idleInEveryRun(Set<Program> programs, boolean namesSwap, Runner runner) {
+        // The intersection over the programs so far; null before the first program.
         Map<Arg, String> idleSoFar = null;
         for (Program program : programs) {
             Map<Arg, String> idle = new IdleSettings(program).findIdleSettings(namesSwap, runner);
@@ -131,12 +141,14 @@ public final class IdleSettings {
      */
     private Map<Arg, String> findIdleSettings(boolean namesSwap, Runner runner) {
         checkCalls();
+        // Paging out should reach the swap device, unless zswap takes the pages or they belong to a file on a disk.
         boolean pagesOutToDevice = hasCallOf(PAGING_OUT) && !setup.has(Arg.ZSWAP) && !setup.has(Arg.FILE);
         boolean meansToSwap = namesSwap || pagesOutToDevice;
         boolean needsCounters = meansToSwap || JUDGED_BY_COUNTERS.stream().anyMatch(setup::has);
 
         if (needsCounters && !runner.run(program).crashed()) {
             EventCounts events = new EventCounts(runner.vm());
+            // This kernel has no event counters, so nothing more can be judged.
             if (!events.areCounted()) {
                 return reasons;
             }
@@ -153,16 +165,16 @@ public final class IdleSettings {
     /** Checks the settings that have an effect only with certain calls or other settings. */
     private void checkCalls() {
         for (Arg setting : List.of(Arg.FILE, Arg.ORIGIN, Arg.SEALED)) {
-            requireEffect(
+            markIdleUnless(
                     setting, () -> program.calls().stream().anyMatch(IdleSettings::usesFile), "no call uses the file");
         }
         for (Arg setting : List.of(Arg.HANDLER, Arg.TRACKING)) {
-            requireEffect(setting, () -> hasCallOf(Set.of(CallType.UFFD_REGISTER)), "no call is uffd.register");
+            markIdleUnless(setting, () -> hasCallOf(Set.of(CallType.UFFD_REGISTER)), "no call is uffd.register");
         }
-        requireEffect(Arg.CPUS, () -> program.uses(Arg.RACE) || program.uses(Arg.ACROSS), "no call has race=");
-        requireEffect(Arg.IO_ERRORS, () -> program.uses(Arg.FAIL_NTH), "no call has fail-nth=");
-        requireEffect(Arg.POOL, () -> setup.has(Arg.HUGETLB), "it needs hugetlb=");
-        requireEffect(Arg.SMALLER, () -> setup.has(Arg.ORDER), "it needs order=");
+        markIdleUnless(Arg.CPUS, () -> program.uses(Arg.RACE) || program.uses(Arg.ACROSS), "no call has race=");
+        markIdleUnless(Arg.IO_ERRORS, () -> program.uses(Arg.FAIL_NTH), "no call has fail-nth=");
+        markIdleUnless(Arg.POOL, () -> setup.has(Arg.HUGETLB), "it needs hugetlb=");
+        markIdleUnless(Arg.SMALLER, () -> setup.has(Arg.ORDER), "it needs order=");
     }
 
     /** Whether a call maps, reads, writes or observes the program's file. */
@@ -175,23 +187,25 @@ public final class IdleSettings {
 
     /** Checks the settings of swap and reclaim against the kernel's counters. */
     private void checkReclaim(EventCounts events, boolean meansToSwap) {
+        // inVmstat() tells whether any of the named counters of /proc/vmstat has counted an event.
         BooleanSupplier swapped = () -> events.inVmstat("pswpout", "pswpin");
         if (meansToSwap && !swapped.getAsBoolean()) {
             reasons.put(Arg.SWAP, "the swap device saw no I/O" + whyNoIo(events));
         }
+        // SLOW_IO slows only asynchronous I/O: that of a file on a disk, or of a swap device that is not in RAM.
         boolean synchronous = setup.is(Arg.SWAP, "zram") || setup.is(Arg.SWAP, "brd") || setup.is(Arg.SWAP, "one-slot");
-        requireEffect(
+        markIdleUnless(
                 Arg.SLOW_IO,
                 () -> setup.has(Arg.FILE) || (!synchronous && swapped.getAsBoolean()),
                 "no I/O was asynchronous");
-        requireEffect(Arg.IO_ERRORS, swapped, "the swap device saw no I/O");
-        requireEffect(Arg.ZSWAP, () -> events.inVmstat("zswpout"), "zswap stored no page");
-        requireEffect(Arg.LIMIT, events::reachedLimit, "the cgroup never reached it");
-        requireEffect(Arg.MGLRU, () -> events.inVmstat("pgscan_anon", "pgscan_file"), "reclaim scanned no LRU list");
+        markIdleUnless(Arg.IO_ERRORS, swapped, "the swap device saw no I/O");
+        markIdleUnless(Arg.ZSWAP, () -> events.inVmstat("zswpout"), "zswap stored no page");
+        markIdleUnless(Arg.LIMIT, events::reachedLimit, "the cgroup never reached it");
+        markIdleUnless(Arg.MGLRU, () -> events.inVmstat("pgscan_anon", "pgscan_file"), "reclaim scanned no LRU list");
         if (setup.is(Arg.READAHEAD, "cluster")) {
-            requireEffect(Arg.READAHEAD, () -> events.inVmstat("swap_ra"), "no page was read ahead");
+            markIdleUnless(Arg.READAHEAD, () -> events.inVmstat("swap_ra"), "no page was read ahead");
         } else {
-            requireEffect(
+            markIdleUnless(
                     Arg.READAHEAD, () -> events.inVmstat("pswpin", "zswpin", "swpin_zero"), "no page was swapped in");
         }
     }
@@ -208,22 +222,26 @@ public final class IdleSettings {
     private void checkFolios(EventCounts events, int pmdOrder) {
         int order = setup.get(Arg.ORDER);
         IntPredicate wasAllocated = folioOrder -> hasAllocatedFolio(events, folioOrder, pmdOrder);
+        // The setting SMALLER also enables the orders below the given order.
         BooleanSupplier smallerWasAllocated = () -> IntStream.range(1, order).anyMatch(wasAllocated);
-        // Before Linux 6.11, the counters cannot tell whether a folio smaller than a PMD was allocated.
+        // The kernel has the per-order counter shmem_alloc since Linux 6.11. Without it, the counters cannot tell
+        // whether a folio smaller than a PMD was allocated, so a setting that asks for one is not judged.
         if (!events.counts(order, "shmem_alloc") && (order < pmdOrder || setup.has(Arg.SMALLER))) {
             return;
         }
+        // Without FILE, the program's file is shmem. A test that fills the file means the file to get the large folios.
+        // forOrder() tells whether a counter of this order in sysfs has counted an event.
         if (order < pmdOrder && !setup.has(Arg.FILE) && hasCallOf(FILLING_THE_FILE)) {
-            requireEffect(
+            markIdleUnless(
                     Arg.ORDER,
                     () -> events.forOrder(order, "shmem_alloc"),
                     "the file got no such folio. Linux applies the size to a fault, and not to fallocate or file.write");
         }
-        requireEffect(
+        markIdleUnless(
                 Arg.ORDER,
                 () -> wasAllocated.test(order) || (setup.has(Arg.SMALLER) && smallerWasAllocated.getAsBoolean()),
                 "no anonymous or shmem folio had that order");
-        requireEffect(Arg.SMALLER, smallerWasAllocated, "no large folio had a smaller order");
+        markIdleUnless(Arg.SMALLER, smallerWasAllocated, "no large folio had a smaller order");
     }
 
     /** Whether the kernel has allocated a folio of an order. vmstat counts PMD-sized folios, and sysfs the others. */
@@ -234,9 +252,12 @@ public final class IdleSettings {
         return events.forOrder(order, "anon_fault_alloc", "shmem_alloc", "swpin");
     }
 
-    /** Records a setting as idle if the setup has it and {@code effect} is false. Only the first reason is kept. */
-    private void requireEffect(Arg setting, BooleanSupplier effect, String reason) {
-        if (setup.has(setting) && !effect.getAsBoolean()) {
+    /**
+     * Records a setting as idle, unless it is at its default or {@code hadEffect} is true. If the setting is idle for
+     * several reasons, the first reason is kept.
+     */
+    private void markIdleUnless(Arg setting, BooleanSupplier hadEffect, String reason) {
+        if (setup.has(setting) && !hadEffect.getAsBoolean()) {
             reasons.putIfAbsent(setting, reason);
         }
     }

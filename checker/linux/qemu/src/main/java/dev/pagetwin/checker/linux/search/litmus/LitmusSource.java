@@ -25,9 +25,13 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Plans the jobs of a litmus test, and adds their results to the {@link LitmusResults}. A <em>case</em> is the test
- * with one choice of its parameters. A {@link Variant} is a case arranged for running, for example with a certain call
- * of its race preempted.
+ * Plans the jobs of a litmus test, and adds their results to the {@link LitmusResults}. A litmus test is a short
+ * program of system calls, and a <em>case</em> is the test with one choice of its parameters. A {@link Variant} is a
+ * case arranged for running, for example with a certain call of its race preempted.
+ *
+ * <p>Two arguments make a case run many times. With {@code fail-nth=*}, the call's first allocation fails, then its
+ * second, and so on. With {@code delay=*}, the call is preempted after a varying number of instructions, the
+ * <em>delay</em>. The <em>outcome</em> of a run is the set of values that the test asks to see.
  *
  * <p>There are three queues of jobs, in this order of priority:
  *
@@ -45,7 +49,7 @@ final class LitmusSource implements Source {
     /** A job, and the case that its result belongs to. */
     private record CaseJob(Litmus.Case testCase, Job job) {}
 
-    /** The delays that a race has yet to run with. They are made on demand, since an exhaustive sweep has millions. */
+    /** The delays with which a race has yet to run. An iterator is used, since there may be millions of delays. */
     private record PendingDelays(SweptRace race, Iterator<Integer> delays) {}
 
     private final Capabilities kernel;
@@ -109,6 +113,7 @@ final class LitmusSource implements Source {
         return notes;
     }
 
+    /** Returns a job from the first of the three queues that can give one, or null if none can. */
     @Override
     public @Nullable Job next() {
         CaseJob next;
@@ -140,6 +145,7 @@ final class LitmusSource implements Source {
         return new CaseJob(testCase, new Schedules(pending.race.variant(), delays, testCase.facts()));
     }
 
+    /** Takes the result of a finished job, and plans the jobs that follow from it. */
     @Override
     public void learn(Job job, JobResult result) {
         Litmus.Case testCase = running.remove();
@@ -150,16 +156,20 @@ final class LitmusSource implements Source {
         } else if (job instanceof Schedules runs) {
             learnOutcomes(testCase, runs, result);
         } else {
+            // The job was a leak check.
             results.addJob(testCase, result);
         }
         listener.accept(result);
     }
 
-    /** Plans the case with fail-nth=1, 2, and so on. The last value is just too high to inject a failure. */
+    /**
+     * Plans the case with fail-nth=1, 2, and so on, up to the number of failures that the job has counted. One further
+     * run has the next higher number, so that nothing fails in it.
+     */
     private void learnInjections(Litmus.Case testCase, InjectionCount job, JobResult result) {
         preparing = false;
-        // The coverage of this preparation must be kept. If results are saved in a Journal, each instruction is
-        // reported only with the first job that ran it.
+        // Only the coverage of this job is kept. Later jobs cannot be relied on to report the same code: if results are
+        // saved in a Journal, each instruction is reported only by the first job that ran it.
         results.coverage().or(result.coverage());
         long injected = result.statistics().get(Counter.INJECTED);
         if (result.statistics().sum(CounterGroup.NO_OUTCOME) > 0) {
@@ -190,6 +200,8 @@ final class LitmusSource implements Source {
         results.addJob(testCase, result);
         for (JobResult.Answered runs : result.answers()) {
             boolean showsSomethingNew = results.addRuns(testCase, job.variant(), runs);
+            // "runs" is a group of runs with the same outcome. Its count is 0 if the runs failed or ended early. A job
+            // without delays is a single run.
             boolean isPassedSingleRun = job.delays().isEmpty() && runs.count() > 0;
             if (checksLeaks && (showsSomethingNew || isPassedSingleRun)) {
                 singleRuns.addFirst(new CaseJob(testCase, new LeakCheck(List.of(runs.program()), /* transitions= */ List.of())));
@@ -199,14 +211,17 @@ final class LitmusSource implements Source {
 
     /** Plans one program of a case: a single run or, with {@code delay=*}, the profiling of each variant. */
     private void addProgram(Litmus.Case testCase, Program program) {
+        // preempted() is the index of the call with delay=*, if there is one.
         boolean sweepsDelay = testCase.preempted() != Program.NO_CALL;
         List<Variant> variants =
                 sweepsDelay ? variants(program, testCase.preempted()) : List.of(Variant.asWritten(program));
+        // A variant is "unchecked" if the specification cannot judge its results.
         boolean unchecked =
                 variants.stream().anyMatch(variant -> variant.program().uses(Arg.UNCHECKED));
         noteLimits(program, unchecked);
         if (program.uses(Arg.RACE) && (unchecked || sweepsDelay)) {
-            // The calls also run in sequence. Only that run is judged in full, and compared with the unpatched kernel.
+            // Also run the racing calls one after the other. Only this run is judged in full, and compared with the
+            // unpatched kernel. It adds no outcome to the table of the test.
             addSingleRun(testCase, Variant.withoutOutcome(program));
         }
         for (Variant variant : variants) {
@@ -220,7 +235,7 @@ final class LitmusSource implements Source {
 
     /** Plans one run of a variant as it stands. That is a {@link Schedules} job with no delays. */
     private void addSingleRun(Litmus.Case testCase, Variant variant) {
-        singleRuns.add(new CaseJob(testCase, new Schedules(variant, List.of(), testCase.facts())));
+        singleRuns.add(new CaseJob(testCase, new Schedules(variant, /* delays= */ List.of(), testCase.facts())));
     }
 
     /**
@@ -240,24 +255,25 @@ final class LitmusSource implements Source {
     }
 
     /**
-     * Returns the variants of the race that starts at index {@code first}: there is a variant for each racing call that
-     * can be preempted, and for one CPU and two.
+     * Returns the variants of the race whose first call is at index {@code first}. Each variant preempts one of the
+     * racing calls, on a guest with either one CPU or two.
      */
     private List<Variant> variants(Program program, int first) {
         // race=N on a call means that it races against the N calls that follow it.
-        int racingCalls = program.calls().get(first).get(Arg.RACE);
+        int otherRacingCalls = program.calls().get(first).get(Arg.RACE);
         int minCpus = program.setup().get(Arg.CPUS);
         int maxCpus = minCpus;
-        if (racingCalls > 0 && kernel.has(Feature.TWO_CPUS)) {
+        if (otherRacingCalls > 0 && kernel.has(Feature.TWO_CPUS)) {
             maxCpus = 2;
-        } else if (racingCalls > 0) {
+        } else if (otherRacingCalls > 0) {
             notes.add("left out: " + Feature.TWO_CPUS + ": " + kernel.missing().get(Feature.TWO_CPUS));
         }
         List<Variant> variants = new ArrayList<>();
         for (int cpus = minCpus; cpus <= maxCpus; cpus++) {
-            for (int preemptedCall = 0; preemptedCall <= racingCalls; preemptedCall++) {
+            for (int preemptedCall = 0; preemptedCall <= otherRacingCalls; preemptedCall++) {
                 Variant variant = RaceVariants.of(program, first, preemptedCall, cpus, kernel);
                 if (variant == null) {
+                    // The executor is the program in the guest that makes the calls.
                     String call =
                             program.calls().get(first + preemptedCall).type().text();
                     notes.add("left out: preempting " + call + ", which the executor cannot do in this race");

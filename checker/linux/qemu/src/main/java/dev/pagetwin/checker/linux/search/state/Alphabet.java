@@ -22,19 +22,22 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * The {@link Move}s that a search may make in a state. They are generated from the {@link CallTable}, and filtered by
- * what the kernel supports and the state allows. {@link AddressSpace#then} may still refuse a few.
+ * The {@link Move}s that a search may make in a state of memory. A move is a system call whose pages are given relative
+ * to <em>the folio</em>, the range of pages under test: for example its head page, or the whole of it. The moves are
+ * generated from the {@link CallTable}, and filtered by what the kernel supports and the state allows. {@link
+ * AddressSpace#then} may still refuse a few.
  *
  * <p>The <em>plain</em> call has the default for each argument. A <em>variant</em> differs from the plain call in one
- * flag or mode. <em>The folio</em> is the range of pages under test.
+ * flag or mode. The call table gives each type of call a <em>weight</em>, which says how often random programs make it.
+ * The weight depends on {@link Condition}s, which are properties of the program such as mapping a file.
  *
  * @param all each variant of each call, on the whole folio and on its parts, by each process
- * @param builders the few moves that put pages into other states, and so are worth following with further moves
+ * @param builders the few moves that put pages into other states. The search makes further moves after these.
  */
 public record Alphabet(List<Move> all, List<Move> builders) {
     /**
      * If a call has at most this many variants, each variant is made on each part of the folio. With more variants,
-     * only the plain call is made on each part, and the others use the first part.
+     * only the plain call is made on each part, and the other variants use only the first of the {@link #parts}.
      */
     private static final int FEW_VARIANTS = 4;
 
@@ -74,14 +77,17 @@ public record Alphabet(List<Move> all, List<Move> builders) {
         boolean allows(Move move) {
             CallType type = move.type();
             CallRow row = CallTable.row(type);
+            // A call without an address acts on the file if it takes an offset. It acts on the whole system if it is
+            // "invisible", that is, if it changes no data and no VMA.
             boolean actsOnFileOrSystem = !type.takes(Arg.VA) && (type.invisible() || type.takes(Arg.OFF));
-            boolean applies = type == CallType.SLEEP
+            boolean hasWeightOrIsAlwaysAllowed = type == CallType.SLEEP
                     || type == CallType.READ
                     || row.weight().in(conditions) > 0;
             boolean isRedundant = actsOnFileOrSystem && move.call().mm() != Collections.min(processes);
-            if (!applies || isRedundant) {
+            if (!hasWeightOrIsAlwaysAllowed || isRedundant) {
                 return false;
             }
+            // If the call names a swap device, ask about a device that this kernel has.
             Call call = move.call().with(Arg.SWAP, kernel.anySwapDevice());
             return isPrepared(row) && kernelSupports(call);
         }
@@ -96,15 +102,17 @@ public record Alphabet(List<Move> all, List<Move> builders) {
                 case DMA, UNPIN -> pinned;
                 case EXIT -> processes.size() > 1;
                 case UFFD_REGISTER -> true;
+                // The other userfaultfd calls need a registered range. All remaining calls need nothing.
                 default -> registered || !row.family().equals("uffd");
             };
         }
 
-        /** Returns the allowed moves, once for each process. */
+        /** Returns a copy of each move for each live process, without the copies that {@link #allows} refuses. */
         List<Move> byEachProcess(List<Move> moves) {
 
             return processes.stream()
                     .flatMap(mm -> moves.stream().map(move -> move.with(Arg.MM, mm)))
+                    // Set the values that the move stores, if it stores any.
                     .map(move -> move.with(Arg.DATA, NEW_DATA).with(Arg.TAG, NEW_TAG))
                     .filter(this::allows)
                     .distinct()
@@ -123,6 +131,7 @@ public record Alphabet(List<Move> all, List<Move> builders) {
     /** The candidates for {@link #all}, before they are filtered for a state. */
     private static final List<Move> MOVES = Stream.concat(
                     BUILDERS.stream(), Stream.of(CallType.values()).flatMap(Alphabet::moves))
+            // IDLE stands for making no call at all.
             .filter(move -> !move.equals(Move.IDLE))
             .toList();
 
@@ -131,6 +140,7 @@ public record Alphabet(List<Move> all, List<Move> builders) {
         // Find the context of the state: first from its start state, and then from the moves made since.
         StartState start = state.start();
         Mapping mapping = Mapping.of(kernel, start.values());
+        // UNCHECKED and fewValues are set so that the calls which need these two conditions get a weight too.
         Set<Condition> conditions = Condition.of(
                 mapping.setup().with(Arg.UNCHECKED, true),
                 kernel.pmdOrder(),
@@ -140,15 +150,16 @@ public record Alphabet(List<Move> all, List<Move> builders) {
         if (start.is("guest=tagging")) {
             conditions.add(Condition.GUEST);
         }
-        Set<Integer> processes =
-                new TreeSet<>(start.is("sharing=forked,tail-forked,mapped-twice") ? Set.of(0, 1) : Set.of(0));
+        // is() tests whether the start state has any of the listed values.
+        boolean hasSecondProcess = start.is("sharing=forked,tail-forked,mapped-twice");
+        Set<Integer> processes = new TreeSet<>(hasSecondProcess ? Set.of(0, 1) : Set.of(0));
         boolean registered = start.get("vma").name().startsWith("uffd") || start.is("neighbour=userfaultfd");
         boolean pinned = start.is("sharing=pinned");
         for (Move move : state.moves()) {
             registered |= move.type() == CallType.UFFD_REGISTER;
             pinned |= move.type() == CallType.PIN;
             if (move.type() == CallType.FORK) {
-                // A third process would add calls, and no new kind of sharing.
+                // Only processes 0 and 1 make moves. A third process would add moves, but no new kind of sharing.
                 processes.addAll(Set.of(0, 1));
             } else if (move.type() == CallType.EXIT && processes.size() > 1) {
                 processes.remove(move.call().mm());
@@ -201,10 +212,11 @@ public record Alphabet(List<Move> all, List<Move> builders) {
         Set<Call> variants = new LinkedHashSet<>(List.of(plain));
         for (Arg arg : type.args()) {
             if (!NOT_VARIED.contains(arg)) {
+                // words() lists the names of the values of a flag or a mode.
                 arg.words().forEach(word -> variants.add(plain.with(arg, word)));
             }
         }
-        // Executable mappings are left to the start states with file=text.
+        // No move makes a mapping executable. The start states with file=text test executable mappings.
         variants.removeIf(call -> call.is(Arg.PROT, "rx"));
         if (type == CallType.PUNCH || type == CallType.TRUNCATE) {
             // This variant cuts the file in the middle of a page.

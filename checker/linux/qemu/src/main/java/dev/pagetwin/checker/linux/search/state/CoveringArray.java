@@ -17,28 +17,25 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Builds a covering array for {@link StartStates#covering}: a short list of start states in which every valid
- * <em>combination</em> of values occurs. A combination is a pair of values of any two dimensions, or a triple of values
- * of dimensions that describe the page itself.
+ * <em>combination</em> of values occurs. A start state describes a prepared mapping, and has one <em>value</em> in each
+ * <em>dimension</em>; {@code folio=pmd} is a value of the dimension {@code folio}. A combination is a pair of values of
+ * any two dimensions, or a triple of values of dimensions that describe the page itself.
  *
- * <p>The <em>plainest</em> state with some values uses defaults for the other dimensions wherever that is valid. The
- * algorithm is greedy:
+ * <p>The algorithm is greedy. It takes a random combination that no state covers yet. For each other dimension, in
+ * random order, it adds the value that covers the most further combinations and keeps the state valid. It marks the
+ * combinations of the new state as covered, and repeats.
  *
- * <ol>
- *   <li>Take a random combination that no state covers yet.
- *   <li>For each other dimension, in random order, add the value that covers the most further combinations and keeps
- *       the state valid.
- *   <li>Mark the combinations of the new state as covered, and repeat.
- * </ol>
+ * <p>Two kinds of state are <em>weak</em> tests. In an <em>unchecked</em> state the specification does not judge reads.
+ * In a <em>halved</em> state only half of the pages have one of the values. A weak state covers a combination only if
+ * the combination includes a value that causes the weakness. All other combinations must still occur in a state that is
+ * not weak.
  *
- * <p>Two kinds of state are weak tests. In an <em>unchecked</em> state the specification does not judge reads. In a
- * <em>halved</em> state only half of the pages have one of the values. So a weak state gets credit for a combination
- * only if the combination includes a value that causes the weakness. All other combinations must still occur in a state
- * that is not weak.
+ * <p>The <em>plainest</em> state with some values has the defaults in all other dimensions, wherever that is valid.
  */
 final class CoveringArray {
     private static final int VALUE_COUNT = Dimension.VALUES.size();
 
-    /** The values that make the halves of a state differ. */
+    /** The values that treat the two halves of the pages differently. */
     private static final Set<Value> HALVING_VALUES = Dimension.VALUES.stream()
             .filter(value -> {
                 StartState state = StartState.DEFAULT.with(List.of(value));
@@ -70,10 +67,13 @@ final class CoveringArray {
         Dimension.VALUES.forEach(value -> forEachCombination(value, Dimension.VALUES, uncovered::set));
         List<StartState> states = new ArrayList<>();
         for (int combination : dice.shuffled(uncovered.stream().boxed().toList())) {
-            StartState state = uncovered.get(combination) ? stateWith(new ArrayList<>(decode(combination))) : null;
+            // An earlier state may have covered this combination by now.
+            boolean isStillUncovered = uncovered.get(combination);
+            StartState state = isStillUncovered ? growState(new ArrayList<>(decode(combination))) : null;
             if (state != null) {
                 states.add(state);
             }
+            // The combination is done, even if no valid state has it.
             uncovered.clear(combination);
         }
         Set<StartState> ordered = new LinkedHashSet<>();
@@ -82,8 +82,8 @@ final class CoveringArray {
             ordered.add(plainest);
         }
 
-        // A search seldom has the budget to reach the end of the list. Halved states go there, since the search also
-        // finds them by varying other states.
+        // Halved states go to the end of the list (false sorts before true), which a search seldom has the budget to
+        // reach. That costs little, since the search also finds them by varying other states.
         List<StartState> shuffled = dice.shuffled(states);
         shuffled.sort(Comparator.comparing(state -> state.halvedValue() != null));
         ordered.addAll(shuffled);
@@ -94,7 +94,7 @@ final class CoveringArray {
      * Adds a value of each missing dimension to {@code chosen}, and marks the combinations that this covers. Returns
      * the resulting state, or null if no valid state has the initial values.
      */
-    private @Nullable StartState stateWith(List<Value> chosen) {
+    private @Nullable StartState growState(List<Value> chosen) {
         StartState plainest = completeState.apply(chosen);
         if (plainest == null) {
             return null;
@@ -126,7 +126,8 @@ final class CoveringArray {
      * other's bugs.
      */
     private void addBestValue(Dimension dimension, List<Value> chosen, IntPredicate isNewlyCovered) {
-        // The default value is the first, so it wins a tie unless the values are shuffled.
+        // The default value is the first, so it wins a tie unless the values are shuffled. A dimension that is marked
+        // as rare is never shuffled, so that it gets another value only where that covers more.
         boolean breaksTiesAtRandom = !dimension.rare() && dice.oneIn(3);
         List<Value> candidates =
                 breaksTiesAtRandom ? dice.shuffled(dimension.values()) : new ArrayList<>(dimension.values());
@@ -139,9 +140,11 @@ final class CoveringArray {
                 }
             });
         }
+        // Sort the unchecked values last, and the halving values before them. Otherwise the greatest gain comes first.
         candidates.sort(Comparator.comparing(Value::unchecked)
                 .thenComparing(CoveringArray::makesHalvesDiffer)
                 .thenComparingInt(value -> -gains[value.id()]));
+        // Take the first candidate with which a valid state exists.
         for (Value value : candidates) {
             chosen.add(value);
             if (completeState.apply(chosen) != null) {
@@ -162,11 +165,12 @@ final class CoveringArray {
             }
             // A pair is encoded as a triple that repeats its greater id.
             action.accept(encode(value.id(), second.id(), Math.max(value.id(), second.id())));
-            if (!ofPage(value) || !ofPage(second)) {
+            if (!describesPage(value) || !describesPage(second)) {
                 continue;
             }
             for (Value third : others) {
-                if (third.dimension() > second.dimension() && third.dimension() != value.dimension() && ofPage(third)) {
+                // Requiring a later dimension for the third value visits each triple only once.
+                if (third.dimension() > second.dimension() && third.dimension() != value.dimension() && describesPage(third)) {
                     action.accept(encode(value.id(), second.id(), third.id()));
                 }
             }
@@ -178,13 +182,13 @@ final class CoveringArray {
     }
 
     /** Whether a value's dimension describes the page itself, so that its triples are covered too. */
-    private static boolean ofPage(Value value) {
+    private static boolean describesPage(Value value) {
         return Dimension.ALL.get(value.dimension()).ofPage();
     }
 
     /**
-     * Numbers a combination: the ids of its values, in ascending order, are three digits to the base
-     * {@link #VALUE_COUNT}.
+     * Returns the number of a combination, given the ids of its values. The ids are sorted, so that their order does
+     * not matter, and then used as the three digits of a number in base {@link #VALUE_COUNT}.
      */
     private static int encode(int a, int b, int c) {
         int smallest = Math.min(a, Math.min(b, c));

@@ -19,22 +19,29 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Knows which {@link StartState}s can be built on one kernel, and repairs an invalid state with few changes. Immutable.
  *
- * <p>A start state has one <em>value</em> in each {@link Dimension}, such as {@code folio=pmd} or {@code place=swap}.
- * Not all values go together.
+ * <p>A start state describes a prepared mapping in which a test begins. It has one <em>value</em> in each
+ * {@link Dimension}, such as {@code folio=pmd} or {@code place=swap}. Not all values go together.
  *
  * <p>This class is a small constraint solver. The constructor lists the {@link Conflict}s of each value. They come from
  * the {@code needs} lines of {@code dimensions.txt}, from features that the kernel lacks, and from the limits of the
  * executor, the program that makes the calls in the guest. A state is valid if no conflict of its values applies.
  * {@link #vary} resolves conflicts by backtracking.
+ *
+ * <p>A state is built by a <em>setup</em> call, which holds the program's settings, an mmap, and further calls. A
+ * {@link Mapping} is the first two of these. {@code kernel.lacks(...)} returns a feature that some calls need and the
+ * kernel does not have, or null if it has all.
  */
 public final class StartStates {
     /**
-     * The position of the dimension {@code half}. A state is <em>halved</em> if that dimension restricts the value of
-     * another dimension to half of the pages.
+     * The position of the dimension {@code half}. That dimension can say that only half of the pages have the value of
+     * another dimension, for example that only half are swapped out. The state is then <em>halved</em>.
      */
     private static final int HALF_DIMENSION = StartState.DEFAULT.get("half").dimension();
 
-    /** Rules out a value in each state in which all of the conditions hold. */
+    /**
+     * A reason why a value cannot be used. It applies to each state in which all of its conditions hold. A condition
+     * says which values one dimension has, such as {@code folio=pmd}.
+     */
     private record Conflict(List<Condition> conditions) {
         static final Conflict ALWAYS = new Conflict(List.of());
 
@@ -60,7 +67,8 @@ public final class StartStates {
         for (Value value : Dimension.VALUES) {
             List<Conflict> ruledOutBy = violationsOfNeeds(value);
             Mapping mapping = mappings.get(value.id());
-            Feature missing = kernel.lacks(new Program(mapping.setup(), List.of(mapping.mmap())).then(callsOf(value)));
+            Program buildingValue = new Program(mapping.setup(), List.of(mapping.mmap())).then(callsOf(value));
+            Feature missing = kernel.lacks(buildingValue);
             if (missing == null) {
                 for (Value other : incompatibleValues(kernel, value, mappings)) {
                     ruledOutBy.add(new Conflict(List.of(Condition.is(other))));
@@ -81,6 +89,7 @@ public final class StartStates {
      */
     private static List<Value> incompatibleValues(Capabilities kernel, Value value, List<Mapping> mappings) {
         List<Call> calls = callsOf(value);
+        // A value that halves the state needs a mapping of at least two pages.
         boolean needsTwoPages = StartState.DEFAULT.with(List.of(value)).halvedValue() != null;
         List<Value> incompatible = new ArrayList<>();
         for (Value other : Dimension.VALUES) {
@@ -88,6 +97,7 @@ public final class StartStates {
                 break;
             }
             Mapping mapping = mappings.get(other.id());
+            // The second test asks whether the kernel can make this value's calls under the other value's setup.
             if (!settingsAreCompatible(kernel, value, other)
                     || lacksAnyCall(kernel, new Program(mapping.setup(), calls))
                     || (needsTwoPages && mapping.size() < 2)) {
@@ -98,9 +108,11 @@ public final class StartStates {
     }
 
     /**
-     * Turns the {@code needs} lines of a value into conflicts. A line lists required conditions. It may begin with a
-     * <em>guard</em>: further conditions that say when the line applies. Each required condition gives one conflict:
-     * the guard holds, and the required condition does not.
+     * Turns the {@code needs} lines of a value into conflicts.
+     *
+     * <p>A line has the form "if the <em>guard</em> holds, these conditions are required". The guard is a list of
+     * conditions, and may be empty. Each required condition gives one conflict, which applies if the guard holds and
+     * the required condition does not. {@code item()} is the list of the required conditions.
      */
     private static List<Conflict> violationsOfNeeds(Value value) {
         List<Conflict> violations = new ArrayList<>();
@@ -122,6 +134,7 @@ public final class StartStates {
      */
     private static List<Call> callsOf(Value value) {
         List<Call> calls = new ArrayList<>();
+        // Each step that builds the value has a guard: the conditions under which the step is made.
         for (Guarded<BuildStep> step : value.steps()) {
             boolean onlyIfHalved = step.guard().stream()
                     .anyMatch(guard -> Condition.parse(guard).dimension() == HALF_DIMENSION);
@@ -174,18 +187,24 @@ public final class StartStates {
     }
 
     /**
-     * Changes {@code values} until no conflict applies, and returns whether that succeeded. It takes one conflict,
-     * tries each other value in each of its free dimensions, and recurses. If it fails, both arguments are as before.
+     * Changes {@code values} until no conflict applies, and returns whether that succeeded. If it fails, both arguments
+     * are as before.
+     *
+     * <p>It takes one conflict. To resolve it, one of the conflict's free dimensions must change. So it tries each
+     * other value in each of these dimensions, and calls itself to resolve the remaining conflicts.
      *
      * @param fixed the dimensions that must not change; the others are <em>free</em>
      */
     private boolean repair(List<Value> values, BitSet fixed) {
-        List<Integer> conflict = tightestConflict(values, fixed);
-        if (conflict == null) {
+        List<Integer> freeDimensions = freeDimensionsOfTightestConflict(values, fixed);
+        if (freeDimensions == null) {
+            // No conflict applies.
             return true;
         }
-        for (int dimension : conflict) {
+        for (int dimension : freeDimensions) {
             Value old = values.get(dimension);
+            // The recursion must not change this dimension again. It stays fixed for the rest of the loop too, since
+            // all its other values will then have been tried.
             fixed.set(dimension);
             for (Value other : Dimension.ALL.get(dimension).values()) {
                 values.set(dimension, other);
@@ -195,15 +214,16 @@ public final class StartStates {
             }
             values.set(dimension, old);
         }
-        conflict.forEach(fixed::clear);
+        freeDimensions.forEach(fixed::clear);
         return false;
     }
 
     /**
-     * Among the conflicts that apply to {@code values}, finds the conflict with the fewest dimensions that may still
-     * change. Returns these free dimensions. Returns null if no conflict applies.
+     * Finds the <em>tightest</em> conflict: among those that apply, the conflict with the fewest dimensions that are
+     * not fixed. Returns these dimensions. The list is empty if that conflict cannot be resolved, and null if no
+     * conflict applies.
      */
-    private @Nullable List<Integer> tightestConflict(List<Value> values, BitSet fixed) {
+    private @Nullable List<Integer> freeDimensionsOfTightestConflict(List<Value> values, BitSet fixed) {
         List<Integer> tightest = null;
         for (Value value : values) {
             for (Conflict conflict : conflictsByValue.get(value.id())) {

@@ -31,15 +31,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Tests the error paths of calls. A job is a <em>sweep</em>: it makes one call many times from the same snapshot. The
- * first time, the call's first allocation or swap I/O fails; the next time its second; and so on, until the call has
- * nothing left to fail. Another kind of sweep sends SIGKILL to the process during the call.
+ * first time, the call's first allocation or swap I/O fails ({@code fail-nth=1}); the next time its second; and so on,
+ * until the call has nothing left to fail. A sweep that reaches its limit before that is <em>capped</em>. Another kind
+ * of sweep sends SIGKILL to the process during the call.
  *
- * <p>The calls come from the corpus, where each gets one sweep for each kind of {@link Injection}, and from the
- * <em>seeds</em>, which are programs that are already known to enter a changed function. A sweep that stops at its
- * limit with failures left is <em>capped</em>.
+ * <p>A {@link Move} is a call, and a {@link State} is a prepared mapping (the start state) with the moves made after
+ * it. A {@link Transition} is a move that the search has tested in a state. The calls to sweep come from two places.
+ * The {@link Corpus} has the transitions of this search, and each gets one sweep for each kind of {@link Injection}.
+ * The <em>seeds</em> are states whose last move is already known to enter a changed function.
  */
 public final class FaultInjection implements Source {
-    /** How many failures one sweep injects. The further allocations of a call are mostly a loop over its pages. */
+    /** The most failures that one sweep injects. A call with more allocations is usually in a loop over its pages. */
     private static final int MAX_FAILURES_PER_SWEEP = 24;
 
     /** A capped sweep is continued only until it has injected this many failures; see {@link #mayContinue}. */
@@ -50,14 +52,14 @@ public final class FaultInjection implements Source {
     /** The most steps of the search's budget that a sweep of failures may use. */
     private static final int SWEEP_STEPS = 4 * SearchBudget.STEPS_PER_JOB;
 
-    /**
-     * The kinds of injected failure. The queue returns each call once for each kind, and the kinds are used in this
-     * order.
-     */
+    /** The kinds of injected failure. The first sweep of a transition has the first kind, and so on. */
     enum Injection {
         ALLOCATION_OR_IO,
         KILL,
-        /** Only allocations fail. This is judged more strictly, since only an I/O error excuses a permanent failure. */
+        /**
+         * Only allocations fail. This is judged more strictly than the first kind, because an I/O error can excuse a
+         * permanent failure, and a failed allocation cannot.
+         */
         ALLOCATION
     }
 
@@ -90,17 +92,26 @@ public final class FaultInjection implements Source {
         this.dice = dice;
         this.seeds = seeds.stream()
                 .filter(seed -> seed.last().injected())
-                .map(seed ->
-                        seed.before().then(seed.last().with(Arg.FAIL_NTH, 0).with(Arg.DELAY, 0)))
+                .map(FaultInjection::withoutChosenFailure)
                 .distinct()
                 .collect(Collectors.toCollection(ArrayDeque::new));
-        this.calls = new CorpusQueue(
-                corpus,
-                Injection.values().length,
-                transition -> !transition.idle()
-                        && !transition.move().injected()
-                        && !transition.call().has(Arg.ERROR)
-                        && !transition.move().has(CallRow.Flag.NO_INJECTION));
+        this.calls = new CorpusQueue(corpus, /* maxTurns= */ Injection.values().length, FaultInjection::allowsInjection);
+    }
+
+    /** Returns a seed whose last move no longer says which allocation fails, or when the process is killed. */
+    private static State withoutChosenFailure(State seed) {
+        return seed.before().then(seed.last().with(Arg.FAIL_NTH, 0).with(Arg.DELAY, 0));
+    }
+
+    /**
+     * Whether a transition can be swept. It must have a call of its own, unlike an idle transition. That call must not
+     * have an injected failure already, be expected to return an error, or be marked as unsuitable.
+     */
+    private static boolean allowsInjection(Transition transition) {
+        return !transition.idle()
+                && !transition.move().injected()
+                && !transition.call().has(Arg.ERROR)
+                && !transition.move().has(CallRow.Flag.NO_INJECTION);
     }
 
     @Override
@@ -109,7 +120,8 @@ public final class FaultInjection implements Source {
             return continuations.remove();
         }
         // While seeds are left, they get two jobs in three.
-        CorpusQueue.Turn next = seeds.isEmpty() || dice.oneIn(3) ? calls.nextTurn() : null;
+        boolean triesCorpus = seeds.isEmpty() || dice.oneIn(3);
+        CorpusQueue.Turn next = triesCorpus ? calls.nextTurn() : null;
         if (next == null) {
             State seed = seeds.poll();
             return seed == null ? null : sweep(seed.before(), seed.last());
@@ -122,7 +134,8 @@ public final class FaultInjection implements Source {
     private Job sweep(Transition transition, Injection injection) {
         State from = transition.from();
         Move move = transition.move();
-        // The same start state and folio, but with I/O that can be made to fail.
+        // Look for a start state like this one, with the same folio, but whose I/O can be made to fail. vary() returns
+        // null if there is no such state.
         List<Dimension.Value> wanted =
                 List.of(Dimension.value("io=fallible"), from.start().get("folio"));
         StartState fallible = corpus.validStartStates().vary(from.start(), wanted);
@@ -135,7 +148,10 @@ public final class FaultInjection implements Source {
     }
 
     private Job sweep(State from, Move move) {
-        return new Sweep(from, move, dice.seed(), corpus.indexing() ? Visit.Checks.DIRECTED : Visit.Checks.READ_BACK);
+        // Normally the pages are read back after each call. A search that only builds an index uses the cheapest
+        // checks.
+        Visit.Checks checks = corpus.indexing() ? Visit.Checks.DIRECTED : Visit.Checks.READ_BACK;
+        return new Sweep(from, move, dice.seed(), checks);
     }
 
     /**
@@ -143,9 +159,10 @@ public final class FaultInjection implements Source {
      * call. Otherwise the job counts {@link Arg#FAIL_NTH} up, starting after the value in {@code move}. That value is 0
      * unless the job continues a capped sweep.
      */
-    record Sweep(State from, Move move, long seed, Visit.Checks checks) implements Job {
+    record Sweep(State from, Move move, long randomSeed, Visit.Checks checks) implements Job {
         @Override
         public void run(Worker worker) {
+            // Build the state and take the snapshot. The result is null if that fails.
             Visit visit = Visit.enter(worker, from);
             if (visit == null) {
                 return;
@@ -177,11 +194,13 @@ public final class FaultInjection implements Source {
         private void kill(Worker worker, Visit visit) {
             AddressSpace space = visit.space();
             Profile profile = worker.profile(space.program(), space.place(move.with(Arg.KILL, 0)));
-            Dice dice = new Dice(seed);
-            // The profile is null if the call does not return. There is then no moment to draw.
-            for (int i = 0;
-                    profile != null && i < KILLS_PER_SWEEP && !worker.hasSpent(SearchBudget.STEPS_PER_JOB);
-                    i++) {
+            Dice dice = new Dice(randomSeed);
+            if (profile == null) {
+                // The call does not return, so there is no moment to draw.
+                return;
+            }
+            for (int i = 0; i < KILLS_PER_SWEEP && !worker.hasSpent(SearchBudget.STEPS_PER_JOB); i++) {
+                // The delay is the number of instructions after which the signal is sent.
                 Outcome outcome = visit.make(move.with(Arg.DELAY, profile.draw(dice)), checks);
                 if (outcome != null) {
                     worker.count(Counter.INJECTED, 1);
@@ -190,6 +209,7 @@ public final class FaultInjection implements Source {
         }
     }
 
+    /** Counts the failures that a sweep has injected. If the sweep was capped, may queue a job that continues it. */
     @Override
     public void learn(Job job, JobResult result) {
         Sweep sweep = (Sweep) job;
@@ -202,7 +222,7 @@ public final class FaultInjection implements Source {
         int lastFailed = sweep.move.call().get(Arg.FAIL_NTH) + injectedNow;
         if (injectedNow > 0 && lastFailed < MAX_FAILURES_IF_CONTINUED && mayContinue(sweep)) {
             continuations.add(
-                    new Sweep(sweep.from, sweep.move.with(Arg.FAIL_NTH, lastFailed), sweep.seed, sweep.checks));
+                    new Sweep(sweep.from, sweep.move.with(Arg.FAIL_NTH, lastFailed), sweep.randomSeed, sweep.checks));
         } else {
             cappedSweeps++;
         }
@@ -213,6 +233,7 @@ public final class FaultInjection implements Source {
      * for each type of call.
      */
     private boolean mayContinue(Sweep sweep) {
+        // missingIn() counts the stretches of changed code that are not fully covered.
         boolean allChangedCodeRan =
                 corpus.kernels().patch().changed().missingIn(corpus.total().coverage()) == 0;
         if (allChangedCodeRan) {

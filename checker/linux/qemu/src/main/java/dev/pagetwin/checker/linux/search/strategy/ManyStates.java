@@ -27,18 +27,19 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs races in many different states, with only one random <em>schedule</em>, or timing, for each pair of calls. A
- * race bug is missed more often because the state is wrong than because the timing is. {@link ManySchedules} is the
- * counterpart that varies the timing.
+ * Runs races in many different states of memory, with only one random <em>schedule</em>, or timing, for each pair of
+ * calls. A race bug is missed more often because the state is wrong than because the timing is. {@link ManySchedules}
+ * is the counterpart that varies the timing.
  *
- * <p>The transitions of the corpus are grouped by type of call, backing and folio size, and the groups take turns. In a
- * turn, the source:
+ * <p>The races are derived from the {@link Transition}s of the {@link Corpus}. Each transition is a call (a {@link
+ * Move}) that the search has tested in one state. A state begins with a <em>start state</em>, a prepared mapping that
+ * has one <em>value</em> in each <em>dimension</em>. Two dimensions are the folio size and the <em>backing</em>, such
+ * as anonymous memory or a file. A transition's {@link Distance} says how near its call came to the patch; 0 is the
+ * nearest.
  *
- * <ol>
- *   <li>picks a transition of the group;
- *   <li>changes one dimension of its start state;
- *   <li>asks the {@link RacePlanner} for <em>partners</em>, the calls to race against the transition's call.
- * </ol>
+ * <p>The transitions are grouped by type of call, backing, folio size and distance, and the groups take turns. In a
+ * turn, this class picks a transition of the group, and changes one value of its start state. It then asks the {@link
+ * RacePlanner} for <em>partners</em>, the calls to race against the transition's call.
  */
 final class ManyStates implements Source {
     private static final int STATES_PER_JOB = 3;
@@ -90,6 +91,7 @@ final class ManyStates implements Source {
     @Override
     public @Nullable Job next() {
         readNewEntries();
+        // As the search gets nearer to the patch, groups that are further away are no longer useful.
         Distance limit = corpus.maxUsefulDistance();
         List<Group> usefulGroups = groups.values().stream()
                 .filter(group -> group.distance.compareTo(limit) <= 0)
@@ -99,7 +101,8 @@ final class ManyStates implements Source {
         }
         List<Target> targets = new ArrayList<>();
         for (int i = 0; i < STATES_PER_JOB; i++) {
-            targets.add(takeTurn(Collections.min(usefulGroups, Comparator.comparingDouble(Group::load))));
+            Group leastLoaded = Collections.min(usefulGroups, Comparator.comparingDouble(Group::load));
+            targets.add(takeTurn(leastLoaded));
         }
         int cpus = planner.mayUseTwoCpus() ? 2 : 1;
         return new Batch(targets, cpus, dice.seed());
@@ -118,11 +121,11 @@ final class ManyStates implements Source {
         }
     }
 
-    /** Gives a group a turn, in the three steps of the class comment. */
+    /** Gives a group a turn, and returns the state and the calls that it has chosen. */
     private Target takeTurn(Group group) {
         group.turns++;
-        // An unusual value in a state can hide a bug that another value would show, so the simpler of two random
-        // transitions is taken.
+        // Take the simpler of two random transitions; size() measures how complex the state is. A simple state is
+        // better, because one unusual value can hide a bug that another value would show.
         Transition first = dice.of(group.transitions);
         Transition second = dice.of(group.transitions);
         Transition transition = first.size() <= second.size() ? first : second;
@@ -132,19 +135,20 @@ final class ManyStates implements Source {
     }
 
     /**
-     * Returns a transition's start state with one value changed. The new value is the least tried value that is
-     * compatible with the state's backing and folio size. Values with which the call would probably take another path
-     * through the patch are mostly skipped.
+     * Returns a transition's start state with one new value, or unchanged if no value fits. The new value is the least
+     * tried among those that are compatible with the state's backing and folio size.
      */
     private StartState changeOneDimension(Transition transition) {
         StartState start = transition.from().start();
         CallOnFolio call = CallOnFolio.of(transition);
         List<Value> candidates = dice.shuffled(Dimension.VALUES);
         candidates.removeAll(start.values());
-        // Keep each value with the estimated chance that the call still takes the same path.
+        // The call should still run the same part of the patch in the new state. The corpus estimates the chance of
+        // that for each value, and the value stays a candidate with that chance.
         candidates.removeIf(value -> dice.below(100) >= 100 * corpus.chanceToKeepPath(transition, value));
         while (!candidates.isEmpty()) {
             Value value = triedValues.takeLeastTried(candidates, 1).get(0);
+            // vary() returns a valid state like "start" that has these three values, or null if there is none.
             StartState varied = corpus.validStartStates().vary(start, List.of(call.backing(), call.folio(), value));
             if (varied != null) {
                 return varied;
@@ -177,6 +181,7 @@ final class ManyStates implements Source {
         public void run(Worker worker) {
             Dice dice = new Dice(seed);
             for (Target target : targets) {
+                // Get the calls that build the state. The result is null if the state is impossible on this kernel.
                 AddressSpace space = AddressSpace.of(worker.kernels().features(), target.state);
                 if (space != null) {
                     raceIn(space, target, worker, dice);
@@ -184,6 +189,7 @@ final class ManyStates implements Source {
             }
         }
 
+        /** Races a target's call against each of its partners, until the target has used the steps of one job. */
         private void raceIn(AddressSpace space, Target target, Worker worker, Dice dice) {
             long limit = worker.steps() + SearchBudget.STEPS_PER_JOB;
             RaceRunner runner = new RaceRunner(worker, target.state, dice);
@@ -197,6 +203,8 @@ final class ManyStates implements Source {
                 List<Call> calls =
                         partnerGoesFirst ? List.of(partnerCall, testedCall) : List.of(testedCall, partnerCall);
                 Race race = Race.of(space, cpus, calls);
+                // The race is null if these two calls cannot race here. If the runner returns false, the remaining
+                // partners are skipped.
                 if (race != null && !runner.runRandomSchedule(race)) {
                     return;
                 }

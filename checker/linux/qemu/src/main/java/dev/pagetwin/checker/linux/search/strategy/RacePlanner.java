@@ -33,7 +33,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The logic that all sources of races share. It has two tasks:
+ * Helps the {@link Source}s, the generators of tests, that run two calls concurrently. Such a <em>race</em> consists of
+ * a call that the search has tested before (a {@link Transition}) and a <em>partner</em>. A {@link Move} is a call
+ * whose pages are given as a {@link Part} of the folio under test. This class has two tasks:
  *
  * <ul>
  *   <li>{@link #partners} chooses the calls to race against a given call, one for each {@link Role}.
@@ -41,14 +43,17 @@ import java.util.Set;
  *       retries or backs out, which is where references get lost.
  * </ul>
  *
- * <p>A <em>schedule</em> is one race with one timing. Three terms of {@link Reach} describe what it ran:
+ * <p>A <em>leak check</em> repeats a program, and looks for kernel counters that keep growing. A <em>schedule</em> is
+ * one race with one timing.
+ *
+ * <p>Three terms of {@link Reach} describe what a call or a schedule ran:
  * a <em>site</em> is one piece of changed code or one outcome of a changed branch, a <em>path</em> is a set of sites,
  * and a <em>context</em> is the set of instructions that ran in the changed functions.
  */
 final class RacePlanner {
     /**
-     * A leak check repeats a schedule, and sees the leak only if the race hits its window each time, so several
-     * schedules are checked.
+     * How many schedules get a leak check after new code has run. One is not enough, because a check sees a leak only
+     * if the race goes the same way in each repetition.
      */
     private static final int LEAK_CHECKS_FOR_NEW_CODE = 4;
 
@@ -67,17 +72,21 @@ final class RacePlanner {
         REMOVES_PAGES_WITHOUT_MMAP_LOCK,
         /** The call has run changed code itself. */
         RUNS_PATCH,
+        /** The call is destructive, or belongs to a <em>family</em>, a group of calls that work on the same state. */
         CHANGES_PAGES,
         /** Any call, so that each type gets a chance. */
         ANY
     }
 
-    /** The key under which tried partners are counted: each source counts separately for each role and path. */
+    /**
+     * Identifies one counter of tried partners. Each source has its own counter for each role, and for each path of the
+     * tested call.
+     */
     private record Choice(Source source, Role role, int path) {}
 
     /**
-     * A {@link Reach#context} on the guest with one CPU or with two. The guest with two CPUs counts no kmalloc objects,
-     * so the guests can see different leaks. A context therefore gets a leak check on each guest.
+     * A context, with the number of CPUs of the guest in which it occurred. The two guests can see different leaks,
+     * since the guest with two CPUs does not count kmalloc objects. So a context gets a leak check on each guest.
      */
     private record ContextOnGuest(int context, int cpus) {}
 
@@ -112,7 +121,7 @@ final class RacePlanner {
         return dice;
     }
 
-    /** The source that checks schedules with a new path for leaks. */
+    /** Returns the source of the leak checks that {@link #learn} has queued. */
     Source leakChecks() {
         return leakChecks;
     }
@@ -123,8 +132,8 @@ final class RacePlanner {
     }
 
     /**
-     * Whether a transition's call is worth racing: it is a real call that is not expected to fail, has no injected
-     * failure, and is not marked as rare.
+     * Whether a transition's call is worth racing. The transition must have a call of its own, unlike an idle
+     * transition. That call must not be expected to fail, have an injected failure, or be marked as rare.
      */
     static boolean mayRace(Transition transition) {
         return !transition.idle() && !transition.call().has(Arg.ERROR) && mayRace(transition.move());
@@ -147,6 +156,7 @@ final class RacePlanner {
             List<CallType> types = moves.stream().map(Move::type).toList();
             TryCounts<CallType> tries = triedPartners.computeIfAbsent(
                     new Choice(source, role, transition.reach().path()), absent -> new TryCounts<>());
+            // The list has one type, or none if no candidate has this role. The first move of that type is the partner.
             for (CallType type : tries.takeLeastTried(types, 1)) {
                 partners.add(moves.get(types.indexOf(type)));
             }
@@ -155,16 +165,17 @@ final class RacePlanner {
     }
 
     /**
-     * Returns, in random order, the moves that may race and that act on pages of the tested move. Most slow ones are
-     * left out.
+     * Returns, in random order, the moves that are possible in a state, may race, and act on pages of the tested move.
+     * Three in four of the slow moves are left out.
      */
     private List<Move> movesOnSamePages(Move tested, State state) {
-        // A partner acts on the same part of the folio. If the tested move covers the whole folio, that is the head
-        // page. A partner that is no memory access may also act on the whole folio.
+        // A partner acts on the same part of the folio as the tested move. If the tested move covers the WHOLE folio,
+        // or has explicitly GIVEN pages, the head page is used. A partner that is not a memory access may also act on
+        // the whole folio.
         Part samePart = tested.part() == Part.WHOLE || tested.part() == Part.GIVEN ? Part.HEAD : tested.part();
         List<Move> moves = new ArrayList<>();
-        for (Move move :
-                dice.shuffled(Alphabet.of(corpus.kernels().features(), state).all())) {
+        List<Move> possibleMoves = Alphabet.of(corpus.kernels().features(), state).all();
+        for (Move move : dice.shuffled(possibleMoves)) {
             boolean overlaps = move.part() == samePart
                     || (move.part() == Part.WHOLE && !move.type().access());
             if (overlaps && mayRace(move) && (!move.has(CallRow.Flag.SLOW) || dice.oneIn(4))) {
@@ -186,13 +197,14 @@ final class RacePlanner {
         };
     }
 
-    /** Queues the leak checks that the schedules of a job call for. */
+    /** Takes the result of a job, and queues leak checks for those of its schedules that did something new. */
     void learn(JobResult result) {
         finishedJobs++;
         readNewEntries();
         knownCode.or(corpus.ranByCalls());
         for (List<Schedule> schedules : groupByRace(result)) {
             for (Schedule schedule : schedules) {
+                // addAll() and addTo() record the sites and the code, and return whether anything was new.
                 boolean newSite = knownSites.addAll(schedule.reach().sites());
                 boolean newCode = schedule.code().addTo(knownCode) || newSite;
                 queueLeakCheck(schedule, newCode);
@@ -200,7 +212,10 @@ final class RacePlanner {
         }
     }
 
-    /** Estimates how many schedules the races of a job have: one for each instruction of the interrupted call. */
+    /**
+     * Estimates how many schedules the races of a job could have. A race has one for each <em>point</em>, an
+     * instruction at which its first call can be interrupted.
+     */
     static long possibleSchedules(JobResult result) {
         return groupByRace(result).stream()
                 .mapToLong(schedules -> schedules.get(0).points())
@@ -220,11 +235,15 @@ final class RacePlanner {
         return byRace.values();
     }
 
-    /** Notes the paths that calls take without a race. */
+    /**
+     * Records the contexts and sites of the transitions that the corpus has gained since the last call. These ran
+     * without a race, so a schedule that only repeats them is not new.
+     */
     private void readNewEntries() {
         while (entriesRead < corpus.entries().size()) {
             Transition transition = corpus.entries().get(entriesRead++).transition();
-            if (transition.plain()) {
+            boolean hasNoInjectedFailure = transition.plain();
+            if (hasNoInjectedFailure) {
                 knownContexts.add(new ContextOnGuest(transition.reach().context(), /* cpus= */ 1));
                 knownSites.addAll(transition.reach().sites());
             }

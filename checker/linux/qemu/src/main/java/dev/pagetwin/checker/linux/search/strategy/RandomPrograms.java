@@ -42,18 +42,22 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs long random programs, with arbitrary ranges and values. Half of them continue the state of a transition from the
- * corpus, and favour its type of call. The others begin in a start state. Each job runs a batch of programs, checks
- * them for leaks, and compares them with the base, the kernel without the patch.
+ * Runs long random programs, with arbitrary ranges and values. Each job runs a batch of programs, checks them for
+ * leaks, and compares them with the base, the kernel without the patch.
  *
- * <p>If a call of such a program reaches new code, a later job repeats it as a {@link Transition}. That puts it into
+ * <p>A program begins by building a {@link State}: a prepared mapping (a {@link StartState}), and the calls ({@link
+ * Move}s) made after it. A {@link Transition} is one call that the search has tested in a state, and the {@link Corpus}
+ * keeps the interesting transitions. Half of the programs begin with the state of such a transition, and favour its
+ * type of call. The others begin with a bare start state.
+ *
+ * <p>If a call of a random program reaches new code, a later job repeats that call as a transition. This puts it into
  * the corpus, where the other strategies find it.
  */
 public final class RandomPrograms implements Source {
     private static final int PROGRAMS_PER_JOB = 4;
     private static final int CALLS_PER_PROGRAM = 30;
 
-    /** {@link #asTransition} repeats a call after 1 of its earlier calls, then after this many, and then after all. */
+    /** How many of the earlier calls {@link #asTransition} keeps in its second attempt. */
     private static final int FEW_CALLS = 4;
 
     private final Corpus corpus;
@@ -66,7 +70,7 @@ public final class RandomPrograms implements Source {
 
     private final Set<CallType> typesThatRanPatch = EnumSet.noneOf(CallType.class);
 
-    /** The calls that wait to be repeated as transitions, each as the state after it. */
+    /** The calls that wait to be repeated as transitions. Each is given as a state whose last move is the call. */
     private final Deque<State> promisingCalls = new ArrayDeque<>();
 
     /** How many batches have been planned. */
@@ -76,6 +80,7 @@ public final class RandomPrograms implements Source {
         this.corpus = corpus;
         this.starts = starts;
         this.dice = dice;
+        // A transition is usable if it has no injected failure, and its state has fewer calls than a program.
         this.transitions = CorpusQueue.repeating(
                 corpus,
                 transition -> !transition.move().injected() && transition.from().depth() < CALLS_PER_PROGRAM);
@@ -89,6 +94,7 @@ public final class RandomPrograms implements Source {
         List<State> from = new ArrayList<>();
         Set<CallType> favoured = new TreeSet<>();
         for (Transition transition : transitions.next(PROGRAMS_PER_JOB / 2)) {
+            // Begin either just before or just after the transition's call.
             from.add(dice.oneIn(2) ? transition.from() : transition.after());
             favoured.add(transition.move().type());
         }
@@ -99,7 +105,8 @@ public final class RandomPrograms implements Source {
         // costly.
         List<Dimension.Value> device = List.of(from.get(0).start().get("swap"));
         from.replaceAll(state -> withValuesIfValid(state, device));
-        // Programs with zswap come last: once it has been on, the kernel reads no large folio from swap.
+        // Programs with zswap come last (false sorts before true). Once zswap has been on, the kernel reads no large
+        // folio from swap, which would weaken the later programs.
         from.sort(Comparator.comparing(state -> state.start().is("zswap=on")));
         batches++;
         // SearchBudget.cpus() picks the CPUs by a job's number. Doubling the number gives every other batch two CPUs.
@@ -124,8 +131,8 @@ public final class RandomPrograms implements Source {
         List<Move> earlier = afterCall.before().moves();
         Set<Visit.Plan> plans = new LinkedHashSet<>();
         for (int kept : List.of(1, FEW_CALLS, earlier.size())) {
-            State state =
-                    new State(afterCall.start(), earlier.subList(Math.max(0, earlier.size() - kept), earlier.size()));
+            List<Move> lastMoves = earlier.subList(Math.max(0, earlier.size() - kept), earlier.size());
+            State state = new State(afterCall.start(), lastMoves);
             plans.add(new Visit.Plan(state, List.of(afterCall.last()), Visit.Checks.DIRECTED));
         }
         return new Visit.Batch(List.copyOf(plans), SearchBudget.STEPS_PER_JOB);
@@ -148,10 +155,12 @@ public final class RandomPrograms implements Source {
             List<Start> starts = new ArrayList<>();
             List<Program> programs = new ArrayList<>();
             for (State state : from) {
+                // Get the calls that build the state. The result is null if the state is impossible on this kernel.
                 AddressSpace space = AddressSpace.of(kernel, state);
                 if (space != null) {
                     Program start = space.program();
-                    // On two CPUs, I/O runs concurrently with the program, which no transition tests.
+                    // On two CPUs, SLOW_IO is switched off, so that I/O runs concurrently with the program. No
+                    // transition tests that.
                     Call setup = cpus == 1
                             ? start.setup()
                             : Race.onCpus(start.setup(), cpus).with(Arg.SLOW_IO, false);
@@ -160,6 +169,7 @@ public final class RandomPrograms implements Source {
                             new Program(setup, start.calls()), CALLS_PER_PROGRAM, favoured, kernel, dice));
                 }
             }
+            // Run the programs, with a leak check. The loop below ends early if a stop is requested.
             List<Outcome> outcomes = LeakCheck.test(worker, programs);
             for (int i = 0; i < outcomes.size() && !worker.requested(); i++) {
                 Outcome outcome = outcomes.get(i);
@@ -172,11 +182,13 @@ public final class RandomPrograms implements Source {
         }
 
         /**
-         * Adds each random call to the job's result with the code that it ran; with a patch, only the code in changed
-         * functions.
+         * Adds each random call to the job's result, with the code that it ran. If there is a patch, only the code in
+         * changed functions is recorded.
          */
         private void recordCodeOfCalls(Worker worker, Start start, Outcome outcome) {
             State state = start.state;
+            // Calls are numbered from 1, and judged() is the number of the last call that was checked. Part.GIVEN makes
+            // a move keep the exact pages of its call.
             for (int call = start.calls + 1; call <= outcome.judged(); call++) {
                 state = state.then(Move.of(outcome.program().calls().get(call - 1), CallTable.Part.GIVEN));
                 Code code = outcome.trace().code(call, call);
@@ -190,8 +202,8 @@ public final class RandomPrograms implements Source {
         }
 
         /**
-         * Looks for a regression: something that works only on the base. The base runs the program on one CPU, where
-         * two kernels must agree. See {@link Compatibility#comparableCalls}.
+         * Looks for a regression: something that works only on the base. The comparison uses a guest with one CPU,
+         * since only there must two kernels agree; see {@link Compatibility#comparableCalls}.
          */
         private static void compare(Worker worker, Outcome outcome) {
             Subject base = worker.base();
@@ -201,9 +213,9 @@ public final class RandomPrograms implements Source {
                 Outcome theirs = base.runner().run(program);
                 // The given outcome comes from a batch, where other programs ran first. If it shows a regression, the
                 // program runs again alone to confirm it.
-                Outcome ours = Regression.between(theirs, outcome) == null
-                        ? outcome
-                        : worker.tested().runner().run(program);
+                boolean seemsToRegress = Regression.between(theirs, outcome) != null;
+                Outcome ours = seemsToRegress ? worker.tested().runner().run(program) : outcome;
+                // Report any failure of our run, and then any regression.
                 worker.report(/* earlier= */ List.of(), ours, /* theirs= */ null);
                 worker.compare(ours, theirs);
             }
@@ -217,6 +229,7 @@ public final class RandomPrograms implements Source {
     @Override
     public void learn(Job job, JobResult result) {
         knownCode.or(corpus.ranByCalls());
+        // missingIn() counts the stretches of code that are not known yet. The minus sign sorts the most first.
         List<JobResult.RandomCall> byNewCode = result.randomCalls().stream()
                 .sorted(Comparator.comparingInt(call -> -call.code().missingIn(knownCode)))
                 .toList();
@@ -225,6 +238,7 @@ public final class RandomPrograms implements Source {
             Move move = call.after().last();
             boolean ranPatch =
                     !call.code().within(corpus.kernels().patch().changed()).isEmpty();
+            // addTo() adds the code to the set, and returns whether the set has grown.
             boolean newCode = call.code().addTo(knownCode);
             boolean newCallInPatch = ranPatch && typesThatRanPatch.add(move.type());
             if (newCode || newCallInPatch) {

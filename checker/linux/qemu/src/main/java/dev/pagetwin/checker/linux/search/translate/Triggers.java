@@ -35,16 +35,20 @@ import java.util.List;
 import java.util.function.BiPredicate;
 
 /**
- * Appends to a {@link Script} the calls that provoke one {@link Action} for which {@link DirectCalls} has no call. Such
- * an action is the kernel's own decision, like reclaim or the allocation of a large folio, or its calls depend on where
- * a folio is mapped. The kernel is free not to react, so many triggers also record the evidence to look for, with
- * {@link Script#expect}.
+ * Helps to turn a run of the <em>model</em>, the specification's small machine, into a {@link Script} of system calls
+ * for a real kernel. An {@link Op} is one step of the model, and an {@link Action} is the steps that the kernel takes
+ * for one cause. {@code action.before()} and {@code action.after()} are the model's states around the action.
  *
- * <p>Pages and orders here are those of the <em>model</em>, the specification's small machine. An {@link Op} is one
- * step of the model, and an action is the steps that the kernel takes for one cause. The script scales pages and orders
- * to real ones.
+ * <p>{@link DirectCalls} handles the actions that correspond to one system call. This class handles the others, such as
+ * reclaim or the allocation of a large folio, by appending calls that provoke them. The kernel is free not to react. So
+ * {@link Script#expect} often records which effect must be seen after the calls.
+ *
+ * <p>Pages and orders here are those of the model, and the script scales them to real ones. {@code script.on(type, mm,
+ * va, n)} makes a call by the process {@code mm} on {@code n} pages from {@code va}. {@code action.find(type)} returns
+ * the action's step of that type, or null.
  */
 record Triggers(Script script, Capabilities kernel, Action action) {
+    /** The reason that is given for an action which cannot be provoked. */
     static final String NO_CALL = "no system call starts it";
 
     /**
@@ -72,9 +76,11 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         } else if (op instanceof Large.Fault step) {
             addLargeFault(step.mm(), step.va(), step.order());
         } else if (op instanceof Pmd.Fault step) {
+            // The model's largest order is the order of a PMD.
             addLargeFault(step.mm(), step.va(), action.before().bounds().order());
         } else if (op instanceof Pmd.Split step) {
-            // Splitting the VMA splits the PMD, but not the folio.
+            // MADV_DONTFORK on one page splits the VMA, which splits the PMD but not the folio. MADV_DOFORK then
+            // restores the flag.
             script.add(script.on(CallType.DONTFORK, step.mm(), step.va(), 1));
             script.add(script.on(CallType.DOFORK, step.mm(), step.va(), 1));
         } else if (op instanceof Collapse step) {
@@ -83,6 +89,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         } else if (op instanceof Migrate.Isolate step) {
             addMigrationOrSplit(firstOf(mappingsOf(step.page())));
         } else if (op instanceof Ksm.Merge step) {
+            // Offer both pages to KSM: the page that stays, and the page that is merged into it.
             script.add(script.on(CallType.KSM, firstOf(mappingsOf(step.page()))));
             script.add(script.on(CallType.KSM, step.mm(), step.va(), 1));
         } else {
@@ -129,10 +136,12 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         if (realOrder == kernel.pmdOrder()) {
             script.expect(action, StepEffect.Kind.PMD);
         }
+        // cont() is the number of PTEs in one of the model's contiguous blocks.
         boolean modelHasContptes = action.before().bounds().cont() > 1;
         if (modelHasContptes && realOrder >= kernel.contOrder() && action.first() instanceof Large.Fault) {
             script.expect(action, StepEffect.Kind.CONTPTE);
         }
+        // A THP call without an order disables large folios again.
         script.add(script.global(CallType.THP));
     }
 
@@ -140,11 +149,11 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     private void addMigrationOrSplit(Range folio) throws Untranslatable {
         Split split = action.find(Split.class);
         if (split == null) {
-            // Two calls are made, and the page frames must change between them. For a migration, the first call moves
-            // the folio to node 0, since an earlier step may have left it on node 1. The second moves it to node 1. For
-            // a soft offline, the first call only inspects the pages.
             boolean offline = action.find(SoftOffline.class) != null;
+            // The first call shows the page frames before the move. For a migration, it also brings the folio to node
+            // 0, since an earlier step may have left it on node 1.
             script.add(script.on(offline ? CallType.INSPECT : CallType.MIGRATE, folio));
+            // The second call moves the folio, so the page frames must change.
             script.add(script.on(offline ? CallType.SOFT_OFFLINE : CallType.MIGRATE, folio)
                     .with(Arg.NODE, 1));
             script.expect(action, StepEffect.Kind.MIGRATED);
@@ -154,15 +163,16 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         } else if (split.uneven()) {
             throw action.impossible("the executor has no non-uniform split");
         } else {
-            // A split into order 0 means small pages, so that order is not scaled.
+            // into() is the order of the pieces. Order 0 means small pages on the real kernel too, so it is not scaled.
             int realOrder = split.into() == 0 ? 0 : script.order(split.into());
             script.add(script.on(CallType.SPLIT, folio).with(Arg.ORDER, realOrder));
         }
     }
 
     /**
-     * Provokes the reclaim of a folio with these mappings. {@code MADV_PAGEOUT} is enough for a folio with one mapping,
-     * unless it would stay in the swap cache. Otherwise the whole cgroup is reclaimed.
+     * Provokes the reclaim of a folio that has these mappings. Each mapping gets {@code MADV_PAGEOUT}. That call skips
+     * a folio with several mappings, cannot reach an unmapped folio, and leaves a folio in the swap cache if the I/O is
+     * asynchronous. In these cases the whole cgroup is reclaimed too.
      */
     private void addReclaim(List<Range> mappings) throws Untranslatable {
         for (Range range : mappings) {
@@ -174,6 +184,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         }
         for (Range range : mappings) {
             script.add(script.on(CallType.INSPECT, range));
+            // Expect the pages to be gone, unless the model has finished the reclaim and still maps them.
             if (!action.finished() || !staysMapped(MmId.of(range.mm()), Va.of(range.va()))) {
                 script.expect(action, StepEffect.Kind.RECLAIMED);
             }
@@ -196,7 +207,8 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     }
 
     /**
-     * Whether the page at an address is in a swap slot before the action: by its PTE or, for a file, by the page cache.
+     * Whether the page at an address is in a swap slot before the action. The slot of an anonymous page is in its PTE,
+     * and the slot of a file page is in the page cache.
      */
     private boolean isSwappedTo(SlotId slot, MmId mm, Va va) {
         Machine machine = action.before();
@@ -211,7 +223,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
                 && entry.slot().equals(slot);
     }
 
-    /** Where the folio of a page is mapped. */
+    /** Returns the ranges, in all processes, that map a page's folio before the action. */
     private List<Range> mappingsOf(Pfn page) {
         List<Pfn> folio = action.before().pagesOf(page);
         return rangesWhere((mm, va) ->
@@ -220,16 +232,16 @@ record Triggers(Script script, Capabilities kernel, Action action) {
 
     /** Returns the range that maps the folio at an address, or only that page if nothing is mapped. */
     private Range folioAt(MmId mm, Va va) {
-        Range at = new Range(mm.index(), va.index(), 1);
+        Range singlePage = new Range(mm.index(), va.index(), 1);
         Pfn page = action.before().mm(mm).page(va);
         if (page == null) {
-            return at;
+            return singlePage;
         }
         // The ranges of a process are in ascending order, so the first that ends after the address contains it.
         return mappingsOf(page).stream()
-                .filter(range -> range.mm() == at.mm() && range.va() + range.len() > at.va())
+                .filter(range -> range.mm() == singlePage.mm() && range.va() + range.len() > singlePage.va())
                 .findFirst()
-                .orElse(at);
+                .orElse(singlePage);
     }
 
     /** Returns, for all processes of the model, the stretches of addresses that pass a test. */

@@ -24,7 +24,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ul>
  *
  * <p>A {@link Gap} is a group of lines that did not run for the same reason. Its <em>condition</em> is the last branch
- * that did run on the way to those lines.
+ * that did run on the way to those lines. A gap is <em>behind a knob</em> if a new knob that the run did not set guards
+ * it. Lines that the series deletes must run on the <em>base</em>, the kernel without the series; the reason {@code
+ * NO_BASE} means that there was no working base.
  *
  * @param failUnder the percentage of the changed lines that must run; 0 accepts anything
  */
@@ -38,6 +40,7 @@ public record CoverageGate(int failUnder) {
         Set<ChangedLine> guarded = Set.copyOf(linesBehindKnobs(report));
         List<HunkCoverage> unguardedHunks =
                 report.hunks().stream().map(hunk -> hunk.without(guarded)).toList();
+        // Make a report without the guarded lines, and see whether that report would pass.
         CoverageReport rest = report.with(unguardedHunks, /* moreGaps= */ List.of());
         boolean fallsShort = shortfall(rest) != null;
         return fallsShort && !rest.gaps().isEmpty();
@@ -69,6 +72,8 @@ public record CoverageGate(int failUnder) {
             // The compiler has merged every changed line into other code, so none has an instruction of its own.
             return "cannot tell whether the changed lines ran: the compiler folded them";
         }
+        // counted() is the number of lines that the percentage is based on. The test is ran / counted >= failUnder /
+        // 100, without a division.
         boolean enough = 100L * report.count(Status.RAN) >= (long) failUnder * report.counted();
         return enough ? null : "only " + report.linesRan() + ", less than " + failUnder + "%";
     }
@@ -93,9 +98,13 @@ public record CoverageGate(int failUnder) {
                 .toList();
     }
 
+    /**
+     * Returns the changed functions that were never entered, except those that {@link #isOnlyCalledFromChangedBranch}
+     * excuses.
+     */
     private static List<String> functionsThatNeverRan(CoverageReport report) {
         return report.gaps().stream()
-                .filter(gap -> gap.wholeFunction() && !isNewBranch(gap, report))
+                .filter(gap -> gap.wholeFunction() && !isOnlyCalledFromChangedBranch(gap, report))
                 .map(Gap::function)
                 .distinct()
                 .toList();
@@ -106,11 +115,12 @@ public record CoverageGate(int failUnder) {
      * like the body of a new branch: it lowers the percentage, but does not fail the gate by itself. This leniency does
      * not apply if the condition tests a new knob.
      */
-    private static boolean isNewBranch(Gap gap, CoverageReport report) {
+    private static boolean isOnlyCalledFromChangedBranch(Gap gap, CoverageReport report) {
         Condition condition = gap.condition();
         if (condition == null || !knobsTestedBefore(gap, report).isEmpty()) {
             return false;
         }
+        // The condition is new or changed if its line is among the lines that the series adds.
         SourceLine place = new SourceLine(condition.path(), condition.line());
         return report.lines().stream()
                 .anyMatch(line -> !line.deleted() && line.place().equals(place));
@@ -146,7 +156,7 @@ public record CoverageGate(int failUnder) {
         return String.join("\n", lines);
     }
 
-    /** The options that may build or run the uncovered lines. */
+    /** Returns lines of advice: the command-line options that may build or run the uncovered code. */
     public static List<String> advice(CoverageReport report) {
         List<String> lines = new ArrayList<>();
         Set<Knob> knobs = knobsWorthSetting(report);
@@ -157,9 +167,9 @@ public record CoverageGate(int failUnder) {
             lines.add("To run code that a setting guards: --set PATH=VALUE");
         }
         if (report.lines().stream().anyMatch(CoverageGate::mayNeedConfig)) {
-            String options = missingOptions(report);
-            String option = "--config FILE" + (options.isEmpty() ? "" : " with " + options);
-            lines.addAll(wrap("", "To build code that the config leaves out: " + option));
+            String configLines = missingOptions(report);
+            String commandLineOption = "--config FILE" + (configLines.isEmpty() ? "" : " with " + configLines);
+            lines.addAll(wrap(/* prefix= */ "", "To build code that the config leaves out: " + commandLineOption));
         }
         return lines;
     }
@@ -193,8 +203,8 @@ public record CoverageGate(int failUnder) {
     }
 
     /**
-     * Whether another config might build a line. That includes lines that were optimised away, because code behind a
-     * false {@code IS_ENABLED()} looks just the same.
+     * Whether another config might build a line. That includes a line that the compiler has optimised away, since the
+     * cause may be a false {@code IS_ENABLED()}.
      */
     private static boolean mayNeedConfig(ChangedLine line) {
         return line.status() == Status.NOT_BUILT && line.reason().kind() != Reason.Kind.NO_BASE;
@@ -211,6 +221,7 @@ public record CoverageGate(int failUnder) {
                 .collect(Collectors.joining(", "));
     }
 
+    /** Returns a text after a prefix, wrapped into lines for the terminal. */
     private static List<String> wrap(String prefix, String text) {
         return Wrap.words(prefix, Output.oneLine(text));
     }

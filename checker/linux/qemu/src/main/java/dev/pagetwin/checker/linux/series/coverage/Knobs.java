@@ -29,6 +29,10 @@ import java.util.stream.Stream;
  *   <li>the new macros and short functions whose value depends on the state so far.
  * </ol>
  *
+ * <p>For example, take a sysfs file whose write handler sets the new variable {@code enabled}, and a new function
+ * {@code is_enabled()} that returns it. Both names are the knob's state. A name is <em>new</em> if the changed files
+ * did not contain it before the series. In a set of names, a field of a struct has a leading dot.
+ *
  * <p>A <em>word</em> is a token of C, and a {@link Unit} is one statement, declaration or directive. Everything is
  * judged from the tokens of the changed files, by the kernel's naming conventions.
  */
@@ -45,7 +49,8 @@ final class Knobs {
             "WRITE_ONCE|static_(branch|key)_\\w+|kstrto\\w+|sscanf|atomic\\w*_set|\\w*(set|clear|assign)_bit");
 
     /**
-     * The most statements in an accessor. A longer function does other work, so its result may not depend on the knob.
+     * The most statements in an <em>accessor</em>, a function that only returns something about a knob's state. A
+     * longer function does other work, so its result may not depend on the knob.
      */
     private static final int ACCESSOR_STATEMENTS = 4;
 
@@ -53,9 +58,11 @@ final class Knobs {
     private static final int MACRO_VALUE = 3;
 
     /**
-     * A regex for a Makefile's line such as {@code zram-y := a.o b.o}, up to the start of one of its objects. The group
-     * is the module, here {@code zram}. In place of {@code -y} there may be {@code -objs} or {@code -$(CONFIG_X)}.
-     * Lists such as {@code obj-y} name no module, and do not match.
+     * The start of a regex for a Makefile's line such as {@code zram-y := a.o b.o}. The caller appends the name of an
+     * object, and the group then gives the module into which that object is linked, here {@code zram}.
+     *
+     * <p>In place of {@code -y} there may be {@code -objs} or {@code -$(CONFIG_X)}. Lists such as {@code obj-y} name no
+     * module, and do not match. The final lookbehind makes the object's name start at a word boundary.
      */
     private static final String MODULE_OBJECTS =
             "(?m)^(?!obj-|lib-|mmu-)([\\w-]+?)-(?:y|objs|\\$\\S+)\\s*[:+]?=.*(?<![\\w-])";
@@ -72,8 +79,8 @@ final class Knobs {
         this.tree = tree;
     }
 
-    /** Finds the new knobs. {@code built} tells whether a line of a file is in the kernel. */
-    static List<Knob> addedBy(Series series, PatchedTree tree, BiPredicate<SourceFile, Integer> built) {
+    /** Finds the new knobs. {@code isCompiled} tells whether a line of a file is in the kernel. */
+    static List<Knob> addedBy(Series series, PatchedTree tree, BiPredicate<SourceFile, Integer> isCompiled) {
         List<Series.FileChange> changes = series.changes().stream()
                 .filter(change -> SourceFile.isSource(change.path()))
                 .toList();
@@ -90,7 +97,8 @@ final class Knobs {
                 boolean inHunk =
                         change.hunks().stream().anyMatch(hunk -> hunk.newFirst() <= line && line <= hunk.newLast());
                 boolean isNew = inHunk && !removed.contains(declaration.name());
-                if (isNew && declaration.kind() != Kind.PROC && built.test(file, line)) {
+                // A file in /proc, other than a sysctl, does not count as a knob.
+                if (isNew && declaration.kind() != Kind.PROC && isCompiled.test(file, line)) {
                     added.add(knobs.toKnob(file, declaration));
                 }
             }
@@ -112,7 +120,10 @@ final class Knobs {
         return names;
     }
 
-    /** Adds a changed file, and collects its names from before the series, and the names that it now defines. */
+    /**
+     * Adds a changed file to {@link #files}. Adds the names that it had before the series to {@link #oldNames}, and the
+     * names that it defines after the series to {@link #newNames}.
+     */
     private void collectNames(String path) {
         SourceFile file = tree.file(path);
         files.add(file);
@@ -126,8 +137,8 @@ final class Knobs {
     }
 
     /**
-     * Adds the fields that a struct declares to {@link #newNames}, each with a leading dot as in {@link Unit#names()}.
-     * A field is recognised by the token after it.
+     * Adds the fields that a struct declares to {@link #newNames}, each with a leading dot. A name is taken for a field
+     * if it is followed by a semicolon, a comma, the colon of a bit field, or the bracket of an array.
      */
     private void addFields(List<String> words) {
         for (int i = 1; i < words.size(); i++) {
@@ -145,14 +156,16 @@ final class Knobs {
                 .filter(handler -> writable && mayWrite(handler.name()))
                 .toList();
         String prefix = declaration.kind() == Kind.MODULE_PARAMETER ? parameterPrefix(file) : "";
+        Set<String> state = writable ? findState(declaration, writers) : Set.of();
+        Set<String> writerNames = writers.stream().map(SourceFunction::name).collect(Collectors.toSet());
         return new Knob(
                 declaration.kind(),
                 prefix + declaration.name(),
                 file.path(),
                 declaration.line(),
                 writable,
-                writable ? findState(declaration, writers) : Set.of(),
-                writers.stream().map(SourceFunction::name).collect(Collectors.toSet()));
+                state,
+                writerNames);
     }
 
     /** Whether a handler may set its knob. If its name follows neither convention, it is assumed to set the knob. */
@@ -177,6 +190,7 @@ final class Knobs {
         for (SourceFunction function : storingFunctions) {
             function.body().forEach(unit -> state.addAll(namesWrittenBy(unit)));
         }
+        // Keep only the names that the series defines. This drops local variables and existing kernel names.
         state.retainAll(newNames);
         // Step 3: add the macros and functions that read the state. They become part of the state, so repeat until
         // nothing is added.
@@ -187,7 +201,7 @@ final class Knobs {
         return state;
     }
 
-    /** The new macros, predicates and getters whose value depends on one of these names. */
+    /** Returns the names of the new macros and accessor functions whose value depends on a name in {@code state}. */
     private List<String> accessors(Set<String> state) {
         Stream<String> macros = files.stream()
                 .flatMap(file -> file.units().stream())
@@ -207,6 +221,7 @@ final class Knobs {
         if (statements > ACCESSOR_STATEMENTS) {
             return false;
         }
+        // In a function that returns bool, the condition of a branch also decides the result.
         boolean isPredicate = function.signature().words().contains("bool");
         for (Unit unit : function.body()) {
             boolean decidesResult = unit.words().contains("return") || (isPredicate && unit.is(Unit.Kind.CONTROL));
@@ -248,6 +263,7 @@ final class Knobs {
     private String parameterPrefix(SourceFile file) {
         for (Unit unit : file.units()) {
             if (unit.name().equals("MODULE_PARAM_PREFIX")) {
+                // The macro's value is a string literal, so its quotes are removed.
                 return unit.words().get(MACRO_VALUE).replace("\"", "");
             }
         }

@@ -14,8 +14,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Finds changed code that the guest can never run, whatever the test. {@link PatchCoverage} exempts such code from the
- * required coverage.
+ * Finds changed kernel code that no test can run. {@link PatchCoverage} exempts that code from the required coverage.
+ * The <em>guest</em> is the virtual machine of the tests, and the <em>executor</em> is the program in it that makes all
+ * calls. {@link ExecutorSource} knows which system calls the executor makes, and which files it opens.
  *
  * <p>The search goes from the code to its callers, then to the callers of those, and so on. Direct calls are read from
  * the binary ({@link References}). Where a function's address is taken, or it has no instructions, the search follows
@@ -28,6 +29,9 @@ import java.util.function.Predicate;
  *
  * <p>In any doubt the code counts as reachable. For example, a function in a table of operations is reachable as soon
  * as reachable code names the table.
+ *
+ * <p>A {@link Unit} is one statement, declaration or directive of the source. A {@link KnobDeclaration} is the source
+ * that declares a file in sysfs, procfs or the like, or a kernel parameter.
  */
 final class Reachability {
     /** A name that occurs in this many files is assumed to be in use, without further search. */
@@ -36,11 +40,9 @@ final class Reachability {
     private final PatchedTree tree;
     private final LineTable table;
     private final Probes probes;
+    /** The instructions that have run, numbered as in the {@link LineTable}. */
     private final BitSet executed;
-    /**
-     * Tells whether the run's settings use a file or kernel parameter. The executor (the test program in the guest)
-     * also opens some files by itself. {@link ExecutorSource} knows these.
-     */
+    /** Tells whether the settings of the test run use a file or a kernel parameter. */
     private final Predicate<KnobDeclaration> isUsedByRun;
     /** The cached answers for functions, by their first lines. */
     private final Map<SourceLine, Optional<Reason>> byFunction = new HashMap<>();
@@ -57,19 +59,19 @@ final class Reachability {
         this.isUsedByRun = isUsedByRun;
     }
 
-    /** Why a function cannot run, inlined or not. Empty if it may. */
+    /** Returns why no copy of a function can run, including its inlined copies. Empty if the function may run. */
     Optional<Reason> whyUnreachable(SourceFunction function) {
         return byFunction.computeIfAbsent(new SourceLine(function.path(), function.first()), start -> {
             CallerSearch search = new CallerSearch();
-            return search.reaches(function) ? Optional.<Reason>empty() : search.reasonFromDeadEnds();
+            return search.canRunFunction(function) ? Optional.<Reason>empty() : search.reasonFromDeadEnds();
         });
     }
 
-    /** Why none of these instructions can run. Empty if one may. */
+    /** Returns why none of these instructions can run. Empty if at least one may run. */
     Optional<Reason> whyUnreachable(Set<Integer> instructions) {
         return byInstructions.computeIfAbsent(instructions, code -> {
             CallerSearch search = new CallerSearch();
-            return search.reaches(code) ? Optional.<Reason>empty() : search.reasonFromDeadEnds();
+            return search.canRunInstructions(code) ? Optional.<Reason>empty() : search.reasonFromDeadEnds();
         });
     }
 
@@ -84,13 +86,13 @@ final class Reachability {
         private final Set<String> seenNames = new HashSet<>();
         /** The dead ends at functions that nothing refers to. */
         private final List<String> uncalled = new ArrayList<>();
-        /** The system calls and files at which chains have ended. */
-        private final List<String> interfaces = new ArrayList<>();
+        /** The dead ends at system calls and files. The list is used only if the guest uses none of them. */
+        private final List<String> unusedInterfaces = new ArrayList<>();
 
         /** Returns the reason to report after a search that found no way in. */
         Optional<Reason> reasonFromDeadEnds() {
-            if (!interfaces.isEmpty()) {
-                return Optional.of(Reason.of(Reason.Kind.UNUSED_INTERFACE, interfaces));
+            if (!unusedInterfaces.isEmpty()) {
+                return Optional.of(Reason.of(Reason.Kind.UNUSED_INTERFACE, unusedInterfaces));
             }
             return uncalled.isEmpty() ? Optional.empty() : Optional.of(Reason.of(Reason.Kind.NO_CALLER, uncalled));
         }
@@ -99,24 +101,25 @@ final class Reachability {
          * Whether the guest may run a function. If the function has no instructions, the source is searched for uses of
          * its name instead.
          */
-        boolean reaches(SourceFunction function) {
+        boolean canRunFunction(SourceFunction function) {
             Set<Integer> code = table.instructions(function);
             return code.isEmpty()
-                    ? reachesByName(
-                            function.name(), tree.file(function.path()), function.local(), /* referenced= */ false)
-                    : reaches(code);
+                    ? canRunUseOf(
+                            function.name(), tree.file(function.path()), function.local(), /* expectsUse= */ false)
+                    : canRunInstructions(code);
         }
 
         /**
          * Whether the guest may run one of these instructions. Collects their functions and all direct and indirect
          * callers, and checks whether any of these functions ran or is an entry point.
          */
-        boolean reaches(Set<Integer> instructions) {
+        boolean canRunInstructions(Set<Integer> instructions) {
             if (instructions.stream().anyMatch(executed::get)) {
                 return true;
             }
             List<References.Node> queue = new ArrayList<>();
             for (int instruction : instructions) {
+                // Find the function of the binary that contains the instruction.
                 References.Node function = tree.references().at(instruction).orElse(null);
                 if (function == null) {
                     // The instruction is in no known function, so nothing can be proved.
@@ -127,12 +130,13 @@ final class Reachability {
             // The queue grows in this loop, until it has all callers.
             for (int i = 0; i < queue.size(); i++) {
                 References.Node function = queue.get(i);
-                if (!executed.get(function.first, function.end).isEmpty()) {
+                boolean hasRun = !executed.get(function.first, function.end).isEmpty();
+                if (hasRun) {
                     return true;
                 }
                 function.callers.forEach(caller -> enqueue(caller, queue));
             }
-            return queue.stream().anyMatch(this::isEntry);
+            return queue.stream().anyMatch(this::isUsableEntryPoint);
         }
 
         private void enqueue(References.Node function, List<References.Node> queue) {
@@ -144,25 +148,28 @@ final class Reachability {
         /**
          * Whether the guest may enter a function other than by a direct call: as a system call, or through a pointer.
          */
-        private boolean isEntry(References.Node node) {
+        private boolean isUsableEntryPoint(References.Node node) {
             if (!node.systemCalls.isEmpty()) {
                 // The function of a system call has a name such as __arm64_sys_madvise.
-                interfaces.add("the system call " + node.name.replaceFirst(".*?sys_", ""));
+                unusedInterfaces.add("the system call " + node.name.replaceFirst(".*?sys_", ""));
                 return node.systemCalls.stream().anyMatch(ExecutorSource::makes);
             }
+            // The source files from which the function's instructions come.
             Set<String> paths = table.paths(node.first, node.end);
-            // Assembly code always counts as reachable: an exception may enter it, or the code above may fall through
-            // into it.
+            // Code without line information counts as reachable, and so does assembly code: an exception may enter it,
+            // or the code above may fall through into it.
             if (paths.isEmpty() || paths.stream().anyMatch(path -> path.endsWith(".S"))) {
                 return true;
             }
+            // The function can only be called directly, and its callers are in the queue already.
             if (!node.addressTaken) {
                 if (node.callers.isEmpty()) {
                     uncalled.add(node.name + "()");
                 }
                 return false;
             }
-            // The address is taken, so the source must show who gets the pointer.
+            // The address is taken, so the source must show who gets the pointer. Find the definition among the files
+            // that the build has read. Without a definition, the function counts as reachable.
             SourceFunction definition = paths.stream()
                     .filter(tree.inputs()::contains)
                     .flatMap(path -> tree.file(path).functions().stream())
@@ -172,7 +179,7 @@ final class Reachability {
             if (definition == null) {
                 return true;
             }
-            return reachesByName(node.name, tree.file(definition.path()), definition.local(), /* referenced= */ true);
+            return canRunUseOf(node.name, tree.file(definition.path()), definition.local(), /* expectsUse= */ true);
         }
 
         /**
@@ -180,23 +187,25 @@ final class Reachability {
          *
          * @param home the file that defines the name
          * @param local whether the name is static, so that only {@code home} can use it
-         * @param referenced whether something is expected to refer to the name. If the source then shows no use, a
-         *     macro may have pasted the name together, so it counts as reachable.
+         * @param expectsUse whether the name should have a use, for example because the binary takes its address. If
+         *     the source shows no use, a macro may have built the name with {@code ##}. The result is then true.
          */
-        private boolean reachesByName(String name, SourceFile home, boolean local, boolean referenced) {
+        private boolean canRunUseOf(String name, SourceFile home, boolean local, boolean expectsUse) {
+            // A name that the search has followed already can lead to nothing new.
             if (!seenNames.add(home.path() + ":" + name)) {
                 return false;
             }
             List<SourceFile> files = local ? List.of(home) : tree.mentioning(name, MAX_FILES);
             boolean foundUse = false;
             for (SourceFile file : files) {
-                // The files of sysfs, procfs and the like for which the name is a handler.
+                // Find the files of sysfs, procfs and the like that have this name as a handler. That use counts only
+                // if the guest opens the file.
                 List<KnobDeclaration> handled = KnobDeclaration.in(file).stream()
                         .filter(declaration -> declaration.isNamedFile() && declaration.names(name))
                         .toList();
                 List<Unit> users = otherUses(file, name, handled);
-                handled.forEach(declaration -> interfaces.add(declaration.kind().text() + " " + declaration.name()));
-                if (handled.stream().anyMatch(this::isOpened) || users.stream().anyMatch(unit -> reaches(file, unit))) {
+                handled.forEach(declaration -> unusedInterfaces.add(declaration.kind().text() + " " + declaration.name()));
+                if (handled.stream().anyMatch(this::isOpened) || users.stream().anyMatch(unit -> canRunUnit(file, unit))) {
                     return true;
                 }
                 foundUse |= !handled.isEmpty() || !users.isEmpty();
@@ -205,13 +214,13 @@ final class Reachability {
                 uncalled.add(name + "()");
             }
             boolean searchWasCutShort = files.size() == MAX_FILES;
-            boolean hasHiddenUse = referenced && !foundUse;
+            boolean hasHiddenUse = expectsUse && !foundUse;
             return searchWasCutShort || hasHiddenUse;
         }
 
         /**
-         * Returns the compiled units of a file that use a name, except the units that contain one of the given
-         * declarations.
+         * Returns the units of a file that use a name. Units that an {@code #if} leaves out are skipped, and so are the
+         * units on the lines of the given declarations.
          */
         private List<Unit> otherUses(SourceFile file, String name, List<KnobDeclaration> declarations) {
             return file.units().stream()
@@ -231,14 +240,14 @@ final class Reachability {
          * Whether the guest may reach a unit (a statement or definition) that uses a name. For a unit in a function,
          * the function decides. Otherwise the search goes on with the name that the unit defines, such as a table.
          */
-        private boolean reaches(SourceFile file, Unit user) {
+        private boolean canRunUnit(SourceFile file, Unit user) {
             Optional<SourceFunction> function = file.functionAt(user.first());
             if (function.isPresent()) {
-                return reaches(function.get());
+                return canRunFunction(function.get());
             }
             boolean local = file.path().endsWith(".c") && user.words().contains("static");
             // A unit that defines no name, such as an initcall, cannot be followed.
-            return user.name().isEmpty() || reachesByName(user.name(), file, local, /* referenced= */ true);
+            return user.name().isEmpty() || canRunUseOf(user.name(), file, local, /* expectsUse= */ true);
         }
     }
 

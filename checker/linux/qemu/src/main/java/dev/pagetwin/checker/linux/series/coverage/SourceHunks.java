@@ -28,12 +28,13 @@ import java.util.stream.IntStream;
  * <p>Three probes have no instructions: {@link Probe#NO_CODE} (nothing to run), {@link Probe#OPTIMISED} (the compiler
  * left no instruction) and {@link Probe#FILE} (the file is not built). A <em>word</em> is a token of C, and a {@link
  * Unit} is a statement, a declaration or a directive. A line is
- * <em>folded</em> if the compiler has merged it into nearby code, so that it has no instruction of its own.
+ * <em>folded</em> if the compiler has merged it into nearby code, so that it has no instruction of its own. A probe is
+ * {@code built()} if it has instructions. {@code file.on(first, last)} gives the indexes of the units on those lines.
  */
 final class SourceHunks {
     /**
-     * Identifies a macro or table, so that all its lines together count as one line. If some of its lines are missing
-     * from the kernel, each different reason counts as a further line.
+     * Identifies a macro or table, so that all its lines together count as one line. An {@code #if} may leave some of
+     * its lines out of the kernel. These lines count separately, once for each kind of reason.
      *
      * @param firstLine where the definition begins
      * @param missing why the line has no instructions, if it has none
@@ -64,6 +65,7 @@ final class SourceHunks {
 
     /** The probes of each hunk, in order. */
     List<HunkProbes> hunks() {
+        // A file that the series deletes is empty afterwards, and has nothing to run.
         boolean hasNewCode = changesCode() && !change.after().isEmpty();
         Map<String, String> renames = renamedFunctions();
         List<HunkProbes> hunks = new ArrayList<>();
@@ -75,9 +77,13 @@ final class SourceHunks {
         return hunks;
     }
 
-    /** The new names of static functions whose bodies are unchanged, by their old names. */
+    /**
+     * Maps the old name of each renamed static function to its new name. A function that was really deleted maps to its
+     * own name.
+     */
     private Map<String, String> renamedFunctions() {
         // A function counts as renamed if its name has vanished, and a function with a new name has the same body.
+        // a.functionsMissingFrom(b) gives the name and body of each function that a has and b lacks.
         Map<List<String>, String> addedByBody = new HashMap<>();
         after.functionsMissingFrom(before).forEach((name, body) -> addedByBody.put(body, name));
         Map<String, String> renames = new HashMap<>();
@@ -128,13 +134,15 @@ final class SourceHunks {
     private HunkProbes probesOf(Series.Hunk hunk) {
         List<Site> sites = addedSites(hunk);
         if (sites.stream().anyMatch(site -> site.probe().built())) {
-            // A line that was only indented is no new code, and without an instruction nothing could show that it ran.
+            // The hunk has other lines that can be measured. So drop each line that was only reindented and has no
+            // instruction: it is not new code, and nothing could show that it ran.
             sites.removeIf(site -> site.probe().equals(Probe.OPTIMISED) && isOnlyReindented(hunk, site.line()));
         }
         if (!sites.isEmpty()) {
             return new HunkProbes(change, hunk, sites, /* deletion= */ false);
         }
-        Site around = site(hunk.newFirst(), fileIsBuilt ? aroundDeletion(hunk) : Probe.FILE);
+        // No added line counts, so the hunk is treated as a deletion.
+        Site around = siteFor(hunk.newFirst(), fileIsBuilt ? aroundDeletion(hunk) : Probe.FILE);
         return HunkProbes.ofDeletion(change, hunk, new Site(deletionLine(hunk), around.probe(), around.folded()));
     }
 
@@ -146,8 +154,9 @@ final class SourceHunks {
     }
 
     /**
-     * Returns the added lines that count. A definition of several lines counts once. Braces, labels and the like would
-     * inflate the count, so they count only in a hunk that adds nothing else.
+     * Returns the sites of the added lines that count. A definition of several lines counts once. <em>Structural</em>
+     * lines, which have only braces, labels or declarations, would inflate the count. So they count only in a hunk that
+     * adds nothing else.
      */
     private List<Site> addedSites(Series.Hunk hunk) {
         List<Site> code = new ArrayList<>();
@@ -168,13 +177,14 @@ final class SourceHunks {
             if (probe.equals(Probe.NO_CODE)) {
                 continue;
             }
+            // A label without an instruction does not count if the code next to it has instructions.
             if (probe.equals(Probe.OPTIMISED) && isFoldedLabel(units, line)) {
                 continue;
             }
             if (units.stream().allMatch(Unit::structural)) {
-                structure.add(site(line, probe));
+                structure.add(siteFor(line, probe));
             } else {
-                code.add(site(line, probe));
+                code.add(siteFor(line, probe));
             }
         }
         return code.isEmpty() ? structure : code;
@@ -195,10 +205,10 @@ final class SourceHunks {
     }
 
     /**
-     * Pairs a line with its probe. If the compiler left no instruction for the line, its guarding condition may stand
-     * in; the site is then marked as folded.
+     * Pairs a line with its probe. If the compiler left no instruction for the line, the condition that guards the line
+     * may be used as the probe instead. The site is then marked as folded.
      */
-    private Site site(int line, Probe probe) {
+    private Site siteFor(int line, Probe probe) {
         Probe condition = probe.equals(Probe.OPTIMISED) ? probes.folded(after, line) : Probe.NO_CODE;
         return condition.built()
                 ? new Site(line, condition, /* folded= */ true)
@@ -222,6 +232,7 @@ final class SourceHunks {
         List<Unit> deleted = before.on(hunk.oldFirst(), hunk.oldLast())
                 .mapToObj(before.units()::get)
                 .toList();
+        // Assembly has no blocks, so isInsideCode() cannot tell that a deleted instruction was inside code.
         boolean deletesAssembly =
                 after.path().endsWith(".S") && deleted.stream().anyMatch(unit -> unit.is(Unit.Kind.STATEMENT));
         if (deletesAssembly || isInsideCode(hunk.newFirst())) {
@@ -233,6 +244,7 @@ final class SourceHunks {
 
     /** Whether the place just before a line is inside a statement, a block or a function. */
     private boolean isInsideCode(int line) {
+        // The first unit on or after the line. There is none at the end of the file.
         int index = after.on(line, Integer.MAX_VALUE).findFirst().orElse(-1);
         if (index < 0) {
             return false;
@@ -240,6 +252,7 @@ final class SourceHunks {
         Unit next = after.units().get(index);
         boolean inBlock = next.depth() > 0 && !next.is(Unit.Kind.DECLARATION);
         boolean inUnit = next.first() < line;
+        // The last test is whether the function that contains the next unit has begun before the line.
         return inUnit || inBlock || after.function(index).stream().anyMatch(unit -> unit.first() < line);
     }
 }

@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
  *
  * <p>A patch's {@code index} counts from 0. A map called {@code includers} gives, for each included file, one C file
  * that includes it. The <em>base</em> is the tree without the series, and a <em>version</em> is the tree after one of
- * the patches.
+ * the patches. The {@code inputs()} of a {@link Build} are the source files and headers that it has read.
  */
 record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     /** An {@code #include} line. The group is the name of the included file. */
@@ -40,7 +40,8 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     List<Warning> newWarnings(Build base, Build patched) throws IOException {
         List<Warning> before = new ArrayList<>(Warning.read(base.warnings()));
         List<Warning> after = Warning.read(patched.warnings());
-        // The C files that seem to have a new warning, and that the base has too.
+        // Collect the C files that seem to have a new warning, and that the base compiles too. A warning names the
+        // object file that was being compiled.
         Set<String> sources = new TreeSet<>();
         Warning.added(before, after)
                 .forEach(warning -> sources.add(warning.object().replaceFirst("o$", "c")));
@@ -103,15 +104,16 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     }
 
     /**
-     * Plans a check for each patch but the last. If the build of the patched kernel has already compiled the same
-     * files, the check is recorded as passed at once.
+     * Plans a check for each patch but the last. A check may be unnecessary, because the build of the patched kernel
+     * has compiled the same files with the same contents. That check is recorded as passed at once.
      */
     private List<PlannedTest> planTests(Build base, Build patched) throws IOException {
         List<Series.Patch> patches = jobs.series().patches();
+        // A single patch needs no check, so the costly search for includers is then skipped.
         Map<String, String> includers = patches.size() > 1 ? includers(patched) : Map.of();
         List<PlannedTest> plan = new ArrayList<>();
-        // Each patch's key includes the key before it, since the Makefiles of earlier patches have run on the same
-        // objects.
+        // The cache key of each check includes the key of the check before it. All checks run on the same objects, so
+        // the Makefiles of earlier patches may have influenced the result.
         String key = Digest.of(base.directory().toString(), patched.directory().toString());
         for (int index = 0; index < patches.size() - 1; index++) {
             Set<String> sources = sourcesToTest(index, includers);
@@ -132,8 +134,8 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
      *
      * <ul>
      *   <li>the C and assembly files that it changes;
-     *   <li>if it changes a header or a build file, also the files that later patches change. The whole series builds,
-     *       so whatever this patch breaks, a later patch must repair.
+     *   <li>if it changes a header or a build file, also the files that later patches change. No other file can be
+     *       broken: the whole series builds, so a file that this patch breaks must be repaired by a later patch.
      * </ul>
      *
      * <p>A header, or a C file that another includes, is replaced by one C file that includes it.
@@ -156,6 +158,7 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
                 String includedName = path.replaceFirst(".*include/", "");
                 sources.add(includers.getOrDefault(includedName, CENTRAL_FILE));
             } else if (Jobs.isSource(path)) {
+                // A C file that another C file includes is not compiled by itself.
                 sources.add(path.endsWith(".c") ? includers.getOrDefault(path, path) : path);
             }
         }
@@ -165,9 +168,11 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     /** The files that later patches change, and that this edit of a header or build file may break. */
     private Set<String> laterFilesAffected(String edited, Overlay previous, Overlay version) throws IOException {
         Set<String> later = jobs.changed(version, jobs.series().patched());
+        // An edit of a build file may break any file.
         if (!edited.endsWith(".h")) {
             return later;
         }
+        // An edit of a header can break only the files whose text it concerns.
         HeaderEdit edit = HeaderEdit.of(edited, text(previous, edited), text(version, edited));
         Set<String> concerned = new TreeSet<>();
         for (String path : later) {
@@ -183,19 +188,22 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     }
 
     /**
-     * Whether the build of the patched kernel has already tested these files. That is the case if later patches change
-     * neither these files nor anything that the files may include.
+     * Whether the build of the patched kernel has already tested these files as they are after the patch at an index.
+     * That is so if later patches change neither these files nor anything that they may depend on.
      */
     private boolean isCoveredByLastBuild(int index, Set<String> sources, Map<String, String> includers)
             throws IOException {
         Series series = jobs.series();
-        return jobs.changed(series.patches().get(index).after(), series.patched()).stream()
+        Set<String> changedLater = jobs.changed(series.patches().get(index).after(), series.patched());
+        // Each later change must be to an ordinary kernel C file that is not tested here, and that no file includes.
+        return changedLater.stream()
                 .allMatch(path -> Jobs.isOnlyCompiled(path) && !sources.contains(path) && !includers.containsKey(path));
     }
 
     /**
-     * Maps each file that the kernel's C files include to one C file that includes it. There are two keys for each
-     * {@code #include}: the name as it is written, and that name in the includer's directory.
+     * Maps each file that the kernel's C files include to one C file that includes it. Each {@code #include} gives two
+     * keys. For {@code #include "internal.h"} in {@code mm/rmap.c}, they are {@code internal.h} and {@code
+     * mm/internal.h}.
      */
     private Map<String, String> includers(Build patched) throws IOException {
         Map<String, String> includers = new HashMap<>();
@@ -227,6 +235,7 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         } catch (CompileError e) {
             return new MiddlePatch(number, MiddlePatch.Status.BROKEN, /* files= */ 0, e.output());
         } catch (BadInput e) {
+            // The check could not be made, for example because this version could not be configured.
             return new MiddlePatch(number, MiddlePatch.Status.UNTESTED, /* files= */ 0, e.lines());
         }
     }

@@ -21,20 +21,20 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the objects that a change to headers does not affect, for {@link HeaderObjects}. It compares each file's
- * preprocessed source before and after the change.
+ * Finds the object files that a change to headers does not affect, so that {@link HeaderObjects} can reuse them. It
+ * compares the preprocessed source of each C file before and after the change.
  *
- * <ol>
- *   <li>Most files start with the same precompiled {@link CommonHeaders}, of which there are a few variants. Each
- *       variant is compared once, as a {@link Prefix}.
- *   <li>A file is preprocessed again only if the change may alter its own part of the output.
- *   <li>Its object is reusable if the declarations that it really uses are the same ({@link TranslationUnit}).
- *   <li>Even unused code can give a new error or warning. So for each declaration with a new fingerprint
- *       ({@link Fingerprints}), one file that has it is compiled as a check. If a check fails, nothing is reused.
- * </ol>
+ * <p>Most files start with the same precompiled {@link CommonHeaders}, of which there are a few variants. The part of a
+ * file's preprocessed source that comes from them is its <em>prefix</em>. Each variant is compared only once. The rest
+ * of the source is the file's <em>own part</em>, which is preprocessed again only if the change may alter it. The
+ * file's object is reusable if the declarations that it really uses are the same; {@link TranslationUnit} decides that.
  *
- * <p>A <em>fingerprint</em> is a hash of a declaration and of what it depends on. A <em>prefix</em> is the part of a
- * file's preprocessed source that comes from the common headers.
+ * <p>Even unused code can give a new error or warning. So a few files are still compiled, as <em>checks</em>. Each
+ * declaration has a <em>fingerprint</em>, a hash of the declaration and of what it depends on. For each new
+ * fingerprint, one file that has it becomes a check. If a check fails, no object is reused.
+ *
+ * <p>The exception {@link MustCompile} means that an object cannot be reused, and its message says why. A {@link
+ * CompileCommand} stands for one C file, and {@code Printed} is what the preprocessor has printed for a file.
  */
 final class HeaderUsers {
     /** The common headers, parsed, either before or after the change. */
@@ -45,8 +45,8 @@ final class HeaderUsers {
     }
 
     /**
-     * One variant of the common headers, before and after the change. A {@code Prefix} exists only if the declarations
-     * that every file needs from it are unchanged.
+     * One variant of the common headers, before and after the change. It is created only if the change
+     * leaves alone the declarations that every file uses.
      *
      * @param macros the macros that differ between the sides
      * @param newFingerprints the fingerprints that only the side after the change has
@@ -74,10 +74,10 @@ final class HeaderUsers {
     /** Why each object that is not reusable must be compiled, by its path. */
     private final Map<String, String> reasons = new TreeMap<>();
     /** The new fingerprints that one of the {@link #checks} covers. */
-    private final Set<Long> checked = new HashSet<>();
+    private final Set<Long> checkedFingerprints = new HashSet<>();
     /** The changed headers that one of the {@link #checks} reads. */
     private final Set<String> checkedHeaders = new HashSet<>();
-    /** The compiler commands of step 4. */
+    /** The compiler commands of the checks. */
     private final List<String> checks = new ArrayList<>();
 
     /**
@@ -106,6 +106,7 @@ final class HeaderUsers {
         List<CompileCommand> withoutCommonHeaders =
                 commands.stream().filter(command -> command.common() == null).toList();
         compareAll(withoutCommonHeaders, /* prefix= */ null);
+        // Run the checks.
         MakeOutput output = patched.make().runAll(checks, "checking the changed headers");
         if (output.status() != 0 || WARNING.matcher(output.text()).find()) {
             reusable.keySet().forEach(object -> reasons.put(object, "the headers give an error or a warning"));
@@ -165,6 +166,8 @@ final class HeaderUsers {
     /** Whether a file's own part of the preprocessor's output may have changed. */
     private boolean mayDiffer(CompileCommand command, @Nullable Prefix prefix) {
         try {
+            // A file without a prefix is always preprocessed again. Any other file is, if the changed macros or headers
+            // may affect its old output.
             return prefix == null || prefix.macros.mayAffect(base.read(command).code(), headers);
         } catch (MustCompile e) {
             // compare() reads the same output again, and records the reason.
@@ -173,8 +176,8 @@ final class HeaderUsers {
     }
 
     /**
-     * Records a file's object as reusable, and plans to compile the file as a check (step 4) if it has a new
-     * declaration or a changed header that no earlier check covers.
+     * Records a file's object as reusable, or throws if it is not. Also makes the file a check if it has a new
+     * fingerprint or a changed header that no earlier check covers.
      *
      * @param outdated whether the file was preprocessed again; otherwise its old output still holds
      * @throws MustCompile if the change affects the object
@@ -188,13 +191,14 @@ final class HeaderUsers {
         byte[] object = Directories.bytes(patched.make().workspace().objects().resolve(command.object()));
         // movedSince() throws if a used declaration has changed. If the declarations have only moved, applyTo()
         // corrects the line numbers in the object.
-        reusable.put(command.object(), after.movedSince(before, headers).applyTo(object));
+        byte[] withNewLineNumbers = after.movedSince(before, headers).applyTo(object);
+        reusable.put(command.object(), withNewLineNumbers);
 
-        Set<Long> unchecked = newFingerprints(prefix, oldCode, newCode);
+        Set<Long> fingerprints = newFingerprints(prefix, oldCode, newCode);
         // Each changed header is checked at least once. Even the same tokens can give a new warning, for example about
         // their indentation.
         boolean readsUncheckedHeader = checkedHeaders.addAll(after.filesAmong(headers));
-        boolean hasUncheckedDeclaration = checked.addAll(unchecked);
+        boolean hasUncheckedDeclaration = checkedFingerprints.addAll(fingerprints);
         if (hasUncheckedDeclaration || readsUncheckedHeader) {
             checks.add(command.diagnosticsCommand());
         }
@@ -205,8 +209,8 @@ final class HeaderUsers {
         if (prefix == null) {
             return Fingerprints.of(/* prefix= */ null, newCode).newSince(Fingerprints.of(/* prefix= */ null, oldCode));
         }
-        // If the file's own code and the names in the prefix are unchanged, the file's own fingerprints are unchanged
-        // too. Only the prefix can then have new fingerprints.
+        // newCode is the same object as oldCode if the file was not preprocessed again. If the prefix also declares the
+        // same names, the file's own fingerprints are unchanged, and only the prefix can have new ones.
         if (prefix.sameNames && newCode == oldCode) {
             return prefix.newFingerprints;
         }

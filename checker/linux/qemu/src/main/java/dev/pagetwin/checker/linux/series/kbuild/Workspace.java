@@ -32,8 +32,13 @@ import java.util.Set;
  *       even when the base changes. kbuild then recompiles what is out of date.
  *   <li>{@code series}, a copy for the patched kernels. A series can run any command during its build, so it must not
  *       see the other sets.
- *   <li>{@code headers} for {@link HeaderObjects}, and {@code scratch} for work whose objects are thrown away.
+ *   <li>{@code headers}, a copy of a base for a series that changes headers. In it, {@link HeaderObjects} marks the
+ *       objects that the change cannot affect as up to date.
+ *   <li>{@code scratch}, for work whose objects are thrown away.
  * </ul>
+ *
+ * <p>Each set also has some small text files, named by {@link State}, which {@code get} and {@code set} read and write.
+ * A <em>request</em> is the text of the options that Kconfig is asked for, one on each line.
  */
 record Workspace(BuildCache cache, Path directory) {
 
@@ -60,6 +65,9 @@ record Workspace(BuildCache cache, Path directory) {
         return objects().resolve(".steps");
     }
 
+    /**
+     * The lock that every program holds while it writes here. It shows whether a killed run has left writers behind.
+     */
     WriterLock writerLock() {
         return new WriterLock(directory.resolve("writers"));
     }
@@ -111,13 +119,13 @@ record Workspace(BuildCache cache, Path directory) {
     /** Switches to the objects of a base. A new config starts from a copy of the most similar config's objects. */
     void useBase(String toolsDigest, String request) throws IOException {
         deactivate();
-        // The base's objects may change now, so the next series must take a new copy.
+        // The base's objects may change now. Clearing the series' lineage makes useSeries() take a new copy.
         namedSet("series").set(State.LINEAGE, "");
         ObjectSet wanted = base(toolsDigest, request);
         if (!Files.exists(wanted.directory())) {
             List<ObjectSet> existing = baseSetsNewestFirst();
             Optional<ObjectSet> similar = mostSimilar(existing, toolsDigest, request);
-            // Without a similar set, "wanted" is copied to itself. It does not exist yet, so it starts empty.
+            // If there is no similar set, the source of the copy does not exist, and the new set starts empty.
             copy(similar.orElse(wanted), wanted);
             // Delete the oldest sets, so that with the new one there are at most MAX_CONFIGS.
             for (int i = MAX_CONFIGS - 1; i < existing.size(); i++) {
@@ -146,6 +154,7 @@ record Workspace(BuildCache cache, Path directory) {
         long leastDistance = Long.MAX_VALUE;
         for (ObjectSet set : sets) {
             long distance = distance(request, set.get(State.REQUEST));
+            // A set's name contains the digest of the tools that built it.
             if (Directories.name(set.directory()).contains(toolsDigest) && distance < leastDistance) {
                 nearest = Optional.of(set);
                 leastDistance = distance;
@@ -154,16 +163,19 @@ record Workspace(BuildCache cache, Path directory) {
         return nearest;
     }
 
-    /** Returns the number of lines that only one of two texts has, given that neither repeats a line. */
+    /** Returns the number of lines that only one of two texts has. Neither text may repeat a line. */
     private static long distance(String first, String second) {
         long total = (first + second).lines().count();
-        long shared = total - (first + second).lines().distinct().count();
+        long distinct = (first + second).lines().distinct().count();
+        // A line that both texts have counts twice in the total, and once among the distinct lines.
+        long shared = total - distinct;
         return total - 2 * shared;
     }
 
     /**
-     * Switches to the objects of a series. The previous series' objects are kept if it had the same lineage and changed
-     * some of the same files. Otherwise the series starts from a new copy of the base's objects.
+     * Switches to the objects of a series. The previous series' objects are reused if that is safe and saves work. It
+     * is safe if both series run the same code on the host, that is, have the same lineage. It saves work if both
+     * change some of the same files. Otherwise the series starts from a new copy of {@code base}.
      *
      * @param lineage a digest of the code that the series' build may run; see {@link Jobs#lineage}
      * @param changed the files in which the series differs from the base
@@ -172,9 +184,10 @@ record Workspace(BuildCache cache, Path directory) {
         deactivate();
         ObjectSet series = namedSet("series");
         List<String> changedBefore = series.get(State.CHANGED).lines().toList();
-        // REUSED lists objects that were kept although a header changed; see HeaderObjects. Suppose that the previous
-        // series changed a file, and this series does not. In the old copy, make would compile that file again. In a
-        // new copy, its reused object might stay. The two kernels could differ, so a new copy is taken.
+        // A kernel must not depend on which series was built before it. That could happen if the base has REUSED
+        // objects, which were kept although a header changed. Suppose that the previous series changed a file, and this
+        // series does not. In the previous series' objects, make would compile that file again, while a new copy might
+        // keep its REUSED object. So a new copy is taken in that case.
         boolean dependsOnHistory = !base.get(State.REUSED).isEmpty() && !changed.containsAll(changedBefore);
         boolean sameLineage = series.get(State.LINEAGE).equals(lineage);
         boolean sharesFiles = changedBefore.stream().anyMatch(changed::contains);
@@ -186,7 +199,7 @@ record Workspace(BuildCache cache, Path directory) {
         activate(series);
     }
 
-    /** Switches to a new copy of the base's objects, from which no kernel will be taken. */
+    /** Switches to a throwaway copy of a set of objects. No cached kernel is ever linked from this copy. */
     void useScratch(ObjectSet base) throws IOException {
         useCopy(base, namedSet("scratch"));
     }
@@ -211,6 +224,7 @@ record Workspace(BuildCache cache, Path directory) {
     private void activate(ObjectSet set) throws IOException {
         StateFiles.write(directory.resolve("active"), Directories.name(set.directory()));
         Files.move(Files.createDirectories(set.objects()), objects());
+        // A build that was killed may have left partly written objects.
         new BuildRecovery(this).repair();
     }
 
@@ -225,6 +239,7 @@ record Workspace(BuildCache cache, Path directory) {
         }
         cache.discard(to.directory());
         if (Files.exists(from.directory())) {
+            // Copy to a temporary directory, keeping the times that make relies on, and then rename it.
             shell("rm -rf copy; cp -aT --reflink=auto " + from.directory() + " copy; mv -T copy " + to.directory());
         }
     }
@@ -234,6 +249,7 @@ record Workspace(BuildCache cache, Path directory) {
      * build could leave a symbolic link that pagetwin would follow outside the sandbox.
      */
     void sanitize() throws IOException {
+        // In both output directories: make all files accessible, clear setuid and setgid, and delete special files.
         shell("for d in objects precompiled; do"
                 + " if [ -d $d ]; then chmod -R u+rwX,ug-s $d; find $d ! -type d ! -type f -delete; fi; done");
     }
