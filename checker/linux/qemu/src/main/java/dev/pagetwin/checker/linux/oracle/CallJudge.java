@@ -25,13 +25,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * each step:
  *
  * <ol>
- *   <li>{@link SyscallOracle} checks the results, data, tags and signals that the calls have observed.
+ *   <li>{@link SyscallOracle}, the specification of the system calls, checks the results, data, MTE tags and signals
+ *       that the calls have observed. It throws a {@link Violation} for a value that it does not allow.
  *   <li>{@link PageTables} checks the page tables after the step.
  *   <li>{@link PagingRules} checks which pages are resident and mlocked.
  * </ol>
  *
  * <p>If a step cannot be judged, for example because the OOM killer has ended a process, the run is <i>abandoned</i>:
- * it neither passes nor fails. The <i>executor</i> is our program in the guest that makes the calls.
+ * it neither passes nor fails. The <i>executor</i> is our program in the guest that makes the calls. A program's
+ * <i>setup</i> has its settings, and counts as call 0. An <i>unchecked</i> program may make calls that the
+ * specification does not define, so its results are not judged.
  *
  * <p>A search pauses a program and continues it with many different calls. So the judgement of a paused trace is cached
  * as a {@link Prefix}, and only the new steps are judged.
@@ -44,7 +47,7 @@ final class CallJudge {
     private static final long ENOMEM = -12;
     private static final long EFAULT = -14;
 
-    /** The results that a memory limit or an I/O error can cause. */
+    /** The errors that a call may rightly return if the program has asked for a memory limit or for I/O errors. */
     private static final Set<Long> SHORTAGES = Set.of(EIO, ENOMEM, EFAULT);
 
     private final Program program;
@@ -58,8 +61,8 @@ final class CallJudge {
     /** See {@link #checksMade()}. */
     private final Map<String, Long> checksMade = new HashMap<>();
 
-    /** The part of the program that has passed. */
-    private Prefix passed;
+    /** The first steps of the program that have passed so far. It grows with each step. */
+    private Prefix passedPrefix;
 
     /**
      * The judgement of the first steps of a program, all of which have passed.
@@ -75,7 +78,7 @@ final class CallJudge {
             SyscallOracle oracle,
             @Nullable PageTables tables) {}
 
-    /** @param prefixes the judgements of paused traces, to which this judge adds */
+    /** @param prefixes the cached judgements of paused traces. If this trace is paused and passes, it is added */
     CallJudge(Program program, Trace trace, int pageSize, Map<Trace, Prefix> prefixes, boolean checksPageTables) {
         this.checksPageTables = checksPageTables;
         this.program = program;
@@ -87,14 +90,17 @@ final class CallJudge {
         Trace earlier = trace.earlier();
         Prefix cached = earlier == null ? null : prefixes.get(earlier);
         if (cached != null && cached.oracle().memory().setup().equals(program.setup())) {
-            this.passed = cached;
+            this.passedPrefix = cached;
         } else {
-            this.passed = new Prefix(
+            this.passedPrefix = new Prefix(
                     /* steps= */ 0, /* calls= */ 0, SyscallOracle.initial(program.setup()), /* tables= */ null);
         }
     }
 
-    /** How often {@link #judge} has checked each invariant since the trace's last pause, by its name. */
+    /**
+     * For the statistics of the report: how often {@link #judge} has checked each invariant of the specification since
+     * the trace's last pause. The key is the name of the invariant.
+     */
     Map<String, Long> checksMade() {
         return checksMade;
     }
@@ -102,34 +108,36 @@ final class CallJudge {
     /** Judges the setup, which is call 0, and then each step that has not passed yet. */
     Outcome judge() {
         Trace.Completion setup = trace.completion(0);
+        // The setup has not returned, or has failed.
         if (setup == null || setup.seen().result() != 0) {
             if (!trace.errors().isEmpty()) {
                 return abandonedByExecutor();
             }
-            // The largest hugetlb pages do not fit into the default RAM.
+            // Add a hint for a common cause: the largest hugetlb pages do not fit into the default RAM.
             boolean needsRam = program.setup().get(Arg.HUGETLB) == Arg.HUGETLB.max() && !program.uses(Arg.RAM);
             String error = setup == null ? "" : " (" + Errno.text(setup.seen().result()) + ")";
             return abandoned("the kernel refused the setup" + error + (needsRam ? "; it needs ram=gigantic" : ""));
         }
         List<Step> steps = program.steps();
-        for (Step step : steps.subList(passed.steps(), steps.size())) {
-            Outcome end = judgeStep(step);
-            if (end != null) {
-                return end;
+        for (Step step : steps.subList(passedPrefix.steps(), steps.size())) {
+            Outcome earlyEnd = judgeStep(step);
+            if (earlyEnd != null) {
+                return earlyEnd;
             }
         }
         if (!trace.errors().isEmpty()) {
             return abandonedByExecutor();
         }
         if (trace.end() == Trace.End.PAUSED) {
-            prefixes.put(trace, passed);
+            prefixes.put(trace, passedPrefix);
         }
-        return new Outcome(program, trace, passed.calls(), /* failures= */ List.of(), /* abandoned= */ null);
+        return new Outcome(program, trace, passedPrefix.calls(), /* failures= */ List.of(), /* abandoned= */ null);
     }
 
     /** Returns the outcome if the judgement ends at this step, or null if the step has passed. */
     private @Nullable Outcome judgeStep(Step step) {
-        // In an "unchecked" program the results are not judged, but later calls still need the child of a fork.
+        // The results of an unchecked program are not judged. But a failed fork must end the run, since later calls
+        // need the child.
         if (program.setup().has(Arg.UNCHECKED) && forkFailed(step)) {
             return abandoned("fork failed");
         }
@@ -139,7 +147,8 @@ final class CallJudge {
             if (completion == null) {
                 return judgeMissingResult();
             }
-            // An access reports one observation for each of its pages, unless a signal is sent to interrupt it.
+            // A call that accesses memory reports what it has seen in each of its pages, unless SIGKILL is sent during
+            // the call. If pages are missing, the executor has not been able to make the access.
             boolean reportsEachPage = call.type().access() && !call.has(Arg.KILL);
             if (reportsEachPage && completion.seen().pages().size() != call.len()) {
                 return abandoned("the executor could not prepare " + call.type().text());
@@ -147,7 +156,8 @@ final class CallJudge {
             observations.add(completion.seen());
         }
         try {
-            return judgePageTables(step, passed.oracle().after(step, observations));
+            SyscallOracle oracleAfterStep = passedPrefix.oracle().after(step, observations);
+            return judgePageTables(step, oracleAfterStep);
         } catch (Violation violation) {
             return outcomeOfViolation(step, violation);
         }
@@ -158,12 +168,14 @@ final class CallJudge {
      * passed, and returns null.
      */
     private @Nullable Outcome judgePageTables(Step step, SyscallOracle oracle) {
-        PageTables before = passed.tables();
+        PageTables before = passedPrefix.tables();
         if (before != null) {
-            // Only for statistics: the page tables before the step tell which invariants the reads of the step have
-            // tested.
+            // This only feeds the statistics. Reading a page tests some invariant, and the state of the page's PTE
+            // before the step tells which invariant.
             before.count(step.first(), this::countCheck);
         }
+        // The raw page table entries of the process that has made the step's first call; null if they are not to be
+        // checked, or were not reported.
         long[] descriptors = checksPageTables ? trace.pageTables(nextCall()) : null;
         PageTables after = null;
         if (descriptors != null) {
@@ -177,15 +189,16 @@ final class CallJudge {
         if (paging != null) {
             return failed(paging);
         }
-        int calls = passed.calls() + step.calls().size();
+        int calls = passedPrefix.calls() + step.calls().size();
+        // The specification cannot follow the VMAs of an unchecked program, so its page tables are not kept.
         boolean knowsVmas = !program.setup().has(Arg.UNCHECKED);
-        passed = new Prefix(passed.steps() + 1, calls, oracle, knowsVmas ? after : null);
+        passedPrefix = new Prefix(passedPrefix.steps() + 1, calls, oracle, knowsVmas ? after : null);
         return null;
     }
 
     /** The number of the first call that has not passed yet, from 1. */
     private int nextCall() {
-        return passed.calls() + 1;
+        return passedPrefix.calls() + 1;
     }
 
     /** Counts one check of an invariant, unless an earlier part of a paused trace has counted it already. */
@@ -196,8 +209,8 @@ final class CallJudge {
     }
 
     /**
-     * Whether a fork in this step has failed. A failed fork ends the calling process, so an earlier call of the step,
-     * made by another thread, may have no result.
+     * Whether a fork in this step has failed. This looks at all calls of the step, even after a call without a result.
+     * A failed fork ends the calling process, so a racing call of another thread may never return.
      */
     private boolean forkFailed(Step step) {
         for (int i = 0; i < step.calls().size(); i++) {
@@ -213,6 +226,7 @@ final class CallJudge {
 
     /** Returns the outcome for an observation that the specification does not allow. */
     private Outcome outcomeOfViolation(Step step, Violation violation) {
+        // violation.call() is the index of the call within the step.
         Call call = step.calls().get(violation.call());
         int number = nextCall() + violation.call();
         String shortage = excusedByShortage(call, violation.mismatch());
@@ -224,12 +238,16 @@ final class CallJudge {
         if (promise != null) {
             return failed(Failure.breaking(promise, violation, number));
         }
-        PageTables tables = passed.tables();
+        PageTables tables = passedPrefix.tables();
+        // For a wrong read, the remark tells the state of the PTE before the read.
         String remark = tables == null ? "" : tables.explain(step.first(), violation.mismatch());
         return failed(Failure.of(violation, number, remark));
     }
 
-    /** Returns the shortage of memory or the injected error that excuses a wrong result, or null if none does. */
+    /**
+     * If a lack of memory or an injected I/O error explains a call's unexpected error, returns the reason for
+     * abandoning the run. Otherwise returns null.
+     */
     private @Nullable String excusedByShortage(Call call, Violation.Mismatch mismatch) {
         if (mismatch.kind() != Violation.Kind.WRONG_RESULT || !SHORTAGES.contains(mismatch.found())) {
             return null;
@@ -250,7 +268,8 @@ final class CallJudge {
      * explanation. In all other cases it is abandoned.
      */
     private Outcome judgeMissingResult() {
-        // A wait status has the exit code in its second byte.
+        // After an error of its own, a process of the executor exits with a special code, which is no bug of the
+        // kernel. A wait status has the exit code in its second byte.
         boolean exitedAfterError = trace.waitStatus() == (Protocol.EXIT_AFTER_ERROR << Byte.SIZE);
         boolean diedUnexpectedly = trace.end() == Trace.End.DIED && !exitedAfterError;
         if (!trace.errors().isEmpty() && !diedUnexpectedly) {
@@ -259,6 +278,7 @@ final class CallJudge {
         if (trace.end() != Trace.End.DIED) {
             return abandoned("the program did not run to its end");
         }
+        // The wait status of a killed process is the number of the signal.
         if (trace.waitStatus() == SIGKILL
                 && (program.uses(Arg.LIMIT) || trace.console().contains("Out of memory"))) {
             return abandoned("the OOM killer ended a process");
@@ -268,7 +288,7 @@ final class CallJudge {
     }
 
     private Outcome failed(Failure failure) {
-        return new Outcome(program, trace, passed.calls(), List.of(failure), /* abandoned= */ null);
+        return new Outcome(program, trace, passedPrefix.calls(), List.of(failure), /* abandoned= */ null);
     }
 
     /** After an error of the executor, the calls may not have done what the program says. */
@@ -278,6 +298,6 @@ final class CallJudge {
 
     /** The outcome of a run that neither passes nor fails. */
     private Outcome abandoned(String reason) {
-        return new Outcome(program, trace, passed.calls(), /* failures= */ List.of(), reason);
+        return new Outcome(program, trace, passedPrefix.calls(), /* failures= */ List.of(), reason);
     }
 }

@@ -34,14 +34,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The result of checking the specification's invariants on a real kernel, and the code that checks them.
  *
  * <p>After each call, our QEMU plugin reads the kernel's frames, swap slots and mappings into a {@link GuestState}.
- * {@link StateAbstraction} translates that into a state of the specification, on which the same invariants and monitors
- * run as on the model. Each invariant and monitor declares what it needs to know, and runs only if a real kernel's
- * state provides that. A failure is then described in the guest's terms again.
+ * {@link StateAbstraction} translates that into a state of the specification, called a <i>machine</i>. The same
+ * invariants and monitors run on that machine as on the states of the model. Each invariant and monitor declares what
+ * it needs to know, and runs only if a real kernel's state provides that. A failure is then described in the guest's
+ * terms again.
  *
  * <p>An <i>invariant</i> is a rule about one state, and a <i>monitor</i> is a rule about hardware events. Here the
- * monitors get made-up events that describe the contpte blocks of the state.
+ * monitors get made-up events that describe the contpte blocks of the state. A <i>contpte block</i> is a run of PTEs
+ * with Arm's contiguous bit.
  *
- * @param reached how often each invariant's precondition held, by its name
+ * <p>An invariant or monitor writes its findings into a {@link Checks}: the number of places, such as frames or
+ * addresses, at which its precondition held (the check was <i>reached</i>), and the places at which it is broken.
+ *
+ * @param reached for the name of each invariant, at how many places its precondition held
  * @param failure the first broken invariant, or null
  */
 public record StateChecks(
@@ -49,7 +54,7 @@ public record StateChecks(
     /** The result if no state was read. */
     static final StateChecks NONE = new StateChecks(Map.of(), /* failure= */ null);
 
-    /** The invariants that are checked, each with the part of the state that must be read for it. */
+    /** The names of the invariants and monitors that are checked, each with the part of the state that it needs. */
     public static final Map<String, Part> CHECKED = partsByInvariant();
 
     /** The invariants that are named in {@link #CHECKED}. */
@@ -57,7 +62,10 @@ public record StateChecks(
             .filter(property -> CHECKED.containsKey(property.name()))
             .toList();
 
-    /** The invariant that a PMD maps one folio. Each PMD mapping is checked on a small machine of its own. */
+    /**
+     * The invariant that a PMD maps one folio. The machine of the whole state makes every frame a folio of its own, so
+     * each PMD mapping is checked on a separate small machine.
+     */
     private static final Invariant PMD_MAPS_ONE_FOLIO = INVARIANTS.stream()
             .filter(property -> property.name().equals("PmdMapsOneFolio"))
             .findFirst()
@@ -83,7 +91,10 @@ public record StateChecks(
         return Map.copyOf(parts);
     }
 
-    /** The part of the guest's state that a check needs; null if the check does not work on such a state. */
+    /**
+     * The part of the guest's state that a check needs; null if the check is not made on a {@link GuestState}, but by
+     * other means or not at all.
+     */
     private static @Nullable Part partFor(KernelCheck check) {
         return switch (check.basis()) {
             case PAGES -> Part.PAGES;
@@ -113,6 +124,7 @@ public record StateChecks(
             return null;
         }
         Machine machine = StateAbstraction.machine(guest);
+        // The counts that the kernel keeps, such as map counts, which the invariants compare with the mappings.
         Accounting accounting = StateAbstraction.accounting(guest, machine);
         Failure failure = checkInvariants(guest, machine, accounting, call, reached);
         if (failure == null) {
@@ -124,6 +136,7 @@ public record StateChecks(
         return failure;
     }
 
+    /** Runs each invariant on the machine of the whole state. Returns the first failure, or null. */
     private static @Nullable Failure checkInvariants(
             GuestState guest, Machine machine, Accounting accounting, int call, Map<String, Long> reached) {
         for (Invariant invariant : INVARIANTS) {
@@ -140,6 +153,7 @@ public record StateChecks(
         return null;
     }
 
+    /** Checks that each PMD mapping maps a single folio. Returns the first failure, or null. */
     private static @Nullable Failure checkPmdMappings(
             GuestState guest, Accounting accounting, int call, Map<String, Long> reached) {
         for (Mapping mapping : guest.mappings()) {
@@ -156,6 +170,7 @@ public record StateChecks(
         return null;
     }
 
+    /** Runs the monitors on the contpte blocks. Returns the first failure, or null. */
     private static @Nullable Failure checkContpteBlocks(
             GuestState guest, Machine machine, int call, Map<String, Long> reached) {
         for (Monitor monitor : MONITORS) {
@@ -170,11 +185,12 @@ public record StateChecks(
     }
 
     /**
-     * Whether the guest has any object of the kind that an invariant is about. Otherwise the invariant would see only
-     * the machine's placeholder frame or slot, which must not count as a check.
+     * Whether the guest has any object of the kind that an invariant is about. A machine always has at least one frame
+     * and one slot, which are placeholders if the guest has none. Checking a placeholder must not count as a check.
      */
     private static boolean hasAnythingToCheck(GuestState guest, Part part) {
         return switch (part) {
+            // A swap entry that is marked exclusive counts too, although it has no frame.
             case PAGES -> !guest.frames().isEmpty() || guest.mappings().stream().anyMatch(Mapping::exclusive);
             case SWAP_SLOTS -> !guest.slots().isEmpty();
             case SAVED_TAGS -> guest.slots().stream().anyMatch(GuestState.Slot::savedTags);
@@ -196,14 +212,15 @@ public record StateChecks(
     }
 
     /**
-     * Returns an event for each contpte block, for the monitors to judge. Only the number of folios in the block is
-     * real. The translation and the PFNs are stand-ins.
+     * Returns an event for each PTE in a contpte block, for the monitors to judge. Only the number of folios in the
+     * block is real: a block in n folios is given the made-up PFNs 0 to n - 1. The event's address is the index of the
+     * mapping, so that a failure can be traced back to the mapping.
      */
     private static List<HardwareEvent> contpteBlockEvents(GuestState guest) {
         HardwareEvent.Translation contiguous = new HardwareEvent.Translation(
                 Pfn.of(0), /* contiguous= */ true, /* writable= */ false, /* writes= */ false, /* tagged= */ false);
         return guest.mappings().stream()
-                // A mapping that is part of a block, but not of a PMD mapping, is in a contpte block.
+                // blockFolios() is 0 unless the mapping is part of a contpte block or of a PMD mapping.
                 .filter(mapping -> mapping.blockFolios() > 0 && !mapping.pmd())
                 .<HardwareEvent>map(mapping -> new HardwareEvent.BlockAfterStep(
                         MmId.of(0),
@@ -239,13 +256,15 @@ public record StateChecks(
             return describe(guest, guest.slots().get(slot.index()));
         }
         if (id instanceof Offset offset) {
-            // The file has the frames first, and then the slots. The machine has at least one frame.
+            // An offset is a place in the machine's only file. That file has frame n at offset n, and then the swap
+            // slots. The machine has a placeholder frame if the guest has no frame.
             int frames = Math.max(1, guest.frames().size());
             return offset.index() < frames
                     ? describe(guest, guest.frames().get(offset.index()))
                     : describe(guest, guest.slots().get(offset.index() - frames));
         }
-        // For leaked tags the place is a string: the name of their slot. See StateAbstraction.freeSlotsWithTags.
+        // One case remains: a free swap slot that still has the saved MTE tags of its page. There the id is a string,
+        // the name of the slot.
         for (int i = 0; i < guest.slots().size(); i++) {
             if (SlotId.of(i).toString().equals(id)) {
                 return describe(guest, guest.slots().get(i));
@@ -254,6 +273,7 @@ public record StateChecks(
         return "the check names no mapping, frame or swap slot";
     }
 
+    /** Describes a page table entry, and the frame or swap slot that it refers to. */
     private static String describe(GuestState guest, Mapping mapping) {
         String target = describeTarget(guest, mapping);
         return "the entry 0x" + Long.toHexString(mapping.descriptor()) + " for address 0x"

@@ -45,9 +45,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>chains</em> of further calls.
  *
  * <p>A <em>strategy</em> is one kind of test, such as races or random programs. The <em>directed</em> strategy makes
- * the transitions. Work is counted in <em>steps</em>, each the cost of an average call. A failure is <em>known</em> if
- * the base or a list of known bugs has it too. A failure is <em>private</em> if it may be a security bug, and then no
- * report may name its calls.
+ * the transitions. Work is counted in <em>steps</em>, each a fixed number of guest instructions. A failure is
+ * <em>known</em> if the base or a list of known bugs has it too. A failure is <em>private</em> if it may be a security
+ * bug, and then no report may name its calls.
  * @param corpus the transitions that the search has made, and the totals of its coverage and counters
  * @param rows for each strategy, how many tests it has run and at what cost
  * @param starts the start states that the search was given

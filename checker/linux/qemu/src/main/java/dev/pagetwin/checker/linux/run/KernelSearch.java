@@ -54,7 +54,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>transition</em> is one call made in one state. The <em>base</em> is the kernel without the patch under test. The
  * base's <em>index</em> records which transitions reach each kernel function, so that the search of a patch can begin
  * with the transitions that reach the changed functions. {@link IndexCache} provides the index. Budgets are counted in
- * <em>steps</em>, each the work of an average call.
+ * <em>steps</em>, each a fixed number of guest instructions.
  *
  * <p>A <em>counterexample</em> is a saved test that once showed a bug. Those that come from the model of the kernel
  * consist of steps that each model a kernel function. The <em>replay</em> strategy runs counterexamples, and the

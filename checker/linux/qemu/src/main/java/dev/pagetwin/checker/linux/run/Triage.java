@@ -37,7 +37,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code --fail-fast} at the first new bug. {@link LitmusRun} calls {@link #judge} and {@link #report} directly,
  * without a scheduler.
  *
- * <p>Work is counted in steps, each the cost of an average call. A job reports each failing program as a
+ * <p>To <em>shrink</em> a failure is to minimise its program. A {@link Bug} is a group of failures with one
+ * <em>signature</em>, the text that identifies a failure across runs. A bug is <em>known</em> if the base or a list of
+ * known bugs has it too, and <em>new</em> if the judge has confirmed that it is not known. Otherwise the bug is
+ * <em>unconfirmed</em>. Even a new bug does not fail the run if the file of {@code --baseline} lists its signature.
+ *
+ * <p>Work is counted in steps, each a fixed number of guest instructions. A job reports each failing program as a
  * {@link JobResult.Failed}. Its {@code ours()} lists the program's failures on the kernel under test, and its
  * {@code theirs()} is the program's failure on the base, if any.
  */
@@ -50,21 +55,24 @@ final class Triage implements Scheduler.Listener {
     private final boolean failFast;
 
     /**
-     * Gets the instructions that have run, and returns whether so many changed lines have not run that the search
-     * should be extended.
+     * Is given the kernel instructions that have run. Returns true if the coverage of the patch's lines is still too
+     * low, so that the search should be extended.
      */
     private final Predicate<BitSet> needsMoreCoverage;
 
     private final InterimFiles interimFiles;
+    /** Passes failures to the judge, and groups them into bugs. */
     private final Bugs bugs;
+    /** An extra budget for judging failures, so that shrinking an old bug does not use up the search's own budget. */
     private final TriageAllowance allowance;
 
     /** The name of the strategy that found each bug. */
     private final Map<Finding, String> foundBy = new HashMap<>();
 
-    /** The failures that only the base has shown. For each kind and subject, the first is kept. */
+    /** The failures that only the base has shown. Of several failures with the same title, the first is kept. */
     private final Map<Failure.Identity, Finding> baseFailures = new LinkedHashMap<>();
 
+    /** Watches the results of jobs for signs that a longer search could find a bug. */
     private Extension extension = new Extension();
 
     /** Gives the number of steps whose results {@code --resume} has taken from disk so far. */
@@ -73,7 +81,7 @@ final class Triage implements Scheduler.Listener {
     /** The value of {@link #reusedSteps} when the clock was last read. */
     private long lastReusedSteps;
 
-    /** The {@code System.nanoTime} from which the time of {@code --for} is counted. */
+    /** The {@code System.nanoTime} from which the time limit of the option {@code --for} is counted. */
     private long startNanos;
 
     /** Whether a bug has been found that fails the run. */
@@ -96,7 +104,8 @@ final class Triage implements Scheduler.Listener {
      */
     @Nullable
     Comparison run(Corpus corpus, Scheduler scheduler, Engine engine, SearchBudget budget) {
-        // If decidesWithin has found a failure, this continues that search, and its clock keeps running.
+        // hasNewBug is already set only if decidesWithin() has found a bug. Then this method continues the same search,
+        // so the clock must not start again.
         if (!hasNewBug) {
             begin(engine);
         }
@@ -104,6 +113,8 @@ final class Triage implements Scheduler.Listener {
         try {
             scheduler.run(engine, budget, this);
             context.progress().at("confirming differences", /* steps= */ 0, /* max= */ 0);
+            // Repeat the calls in which the two kernels have differed, to confirm the differences. These runs may show
+            // further failures, which are judged as finds of the directed strategy.
             Comparison comparison = endedEarly() ? null : Comparison.of(corpus, context.stop());
             if (comparison != null) {
                 judge(Strategy.DIRECTED.toString(), comparison.failures());
@@ -113,7 +124,7 @@ final class Triage implements Scheduler.Listener {
             // there are no differences.
             return context.stop().requested() ? null : comparison;
         } finally {
-            // The lines that have run count even if QEMU fails.
+            // Add the search's coverage to the run's coverage, even if QEMU has failed.
             run.runner().coverage().or(corpus.total().coverage());
             report(completed);
         }
@@ -151,10 +162,12 @@ final class Triage implements Scheduler.Listener {
      * @param completed whether the search ended normally; otherwise the files of unshrunk failures stay
      */
     void report(boolean completed) {
-        bugs.all()
-                .forEach(bug -> run.report(
-                        RaceStacks.addTo(bug, run.runner(), context.stop()),
-                        String.valueOf(foundBy.get(bug.finding()))));
+        for (Bug bug : bugs.all()) {
+            // If the bug needs a race, add the kernel stacks at which its threads switch.
+            Bug withStacks = RaceStacks.addTo(bug, run.runner(), context.stop());
+            run.report(withStacks, String.valueOf(foundBy.get(bug.finding())));
+        }
+        // end() deletes the temporary files, and returns the files that stay.
         interimFiles.end(completed).forEach(run.summary()::reportUnshrunkFile);
     }
 
@@ -172,36 +185,43 @@ final class Triage implements Scheduler.Listener {
     @Override
     public long take(Strategy strategy, JobResult result) {
         extension.add(result);
-        return allowance.charge(judge(strategy.toString(), result.failures()), hasNewBug);
+        long judgingSteps = judge(strategy.toString(), result.failures());
+        // The search pays only for the steps that the allowance does not cover.
+        return allowance.charge(judgingSteps, hasNewBug);
     }
 
     /** Judges the failures of a job, and returns the steps that this has cost. */
     long judge(String strategy, List<JobResult.Failed> failures) {
         long before = run.cost();
         for (JobResult.Failed failure : failures) {
-            if (failure.ours().isEmpty()) {
+            boolean failsOnlyOnBase = failure.ours().isEmpty();
+            if (failsOnlyOnBase) {
                 Finding onBase = failure.theirs();
                 if (onBase != null) {
                     failsOnBase(onBase);
                 }
             } else if (!endedEarly() && !repeatsKnownBug(failure)) {
                 showJudging(failure.ours().get(0));
+                // This runs the judge. earlier() has the programs that ran before the failing program.
                 bugs.add(failure.earlier(), failure.program(), failure.ours());
+                // A bug that has no strategy yet has just been added.
                 bugs.all().forEach(bug -> foundBy.putIfAbsent(bug.finding(), strategy));
                 hasNewBug = newBug() != null;
             }
         }
         // Stop showing the judge's progress: see showJudging.
         run.judge().watch(activity -> {});
+        // Hand the judge's guests back to the threads of the search.
         run.releaseVms();
+        // Convert the runners' cost into steps of the search's budget.
         return Subject.steps(run.cost() - before);
     }
 
     /** Names a failure at once, since confirming and shrinking it can take long. */
     private void showJudging(Failure failure) {
         String found = "found " + failure.title();
-        context.progress().at(found + "; confirming it", 0, 0);
-        run.judge().watch(activity -> context.progress().at(found + "; " + activity, 0, 0));
+        context.progress().at(found + "; confirming it", /* steps= */ 0, /* max= */ 0);
+        run.judge().watch(activity -> context.progress().at(found + "; " + activity, /* steps= */ 0, /* max= */ 0));
     }
 
     /**
@@ -211,11 +231,14 @@ final class Triage implements Scheduler.Listener {
     private boolean repeatsKnownBug(JobResult.Failed failure) {
         Finding onTested = new Finding(failure.program(), failure.ours().get(0));
         Finding onBase = failure.theirs();
+        // The base must fail in the same way at the same call. A crash that only the tested kernel has makes the
+        // failure a different one.
         boolean sameOnBase = onBase != null
                 && onBase.failure().sameAs(onTested.failure())
                 && onBase.failure().call() == onTested.failure().call()
                 && (onBase.failure().crashed() || !onTested.failure().crashed());
-        // If a program has several failures, a known first failure (such as a leak) must not hide the other failures.
+        // Without a base, the judge can be skipped only for a program with a single failure. Otherwise a known first
+        // failure would hide the program's other failures.
         boolean soleFailureWithoutBase = run.base() == null && failure.ours().size() == 1;
         if (!soleFailureWithoutBase && !sameOnBase) {
             return false;
@@ -235,7 +258,10 @@ final class Triage implements Scheduler.Listener {
         return List.copyOf(baseFailures.values());
     }
 
-    /** Whether a failure of either kernel may be a security bug of a released kernel. */
+    /**
+     * Whether the report withholds the details of any failure of either kernel, because that failure may be a security
+     * bug of a released kernel.
+     */
     boolean withholdsAny() {
         return bugs.all().stream().anyMatch(bug -> run.failures().of(bug).withheld(bug.finding()))
                 || baseFailures().stream().anyMatch(finding -> Redaction.withholds(finding));
@@ -259,7 +285,8 @@ final class Triage implements Scheduler.Listener {
     }
 
     /**
-     * The time spent so far. The clock restarts while {@code --resume} reuses saved results, so only new work counts.
+     * The time spent so far. A search with {@code --resume} first reuses its saved results. The clock restarts whenever
+     * more results have been reused, so that only new work counts.
      */
     private long elapsedMillis() {
         if (reusedSteps.getAsLong() > lastReusedSteps) {

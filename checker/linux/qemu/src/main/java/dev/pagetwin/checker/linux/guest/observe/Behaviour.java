@@ -28,13 +28,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * All that a program could see of the kernel from one call on: results, data, page states and counters. The behaviour
  * on a patched kernel is compared with that on the <em>base</em>, the same kernel without the patch.
  *
- * <p>A behaviour maps each {@link Observable} to its value as text. The first call is the one under test. Results and
- * data come from the calls themselves. Page states and counters come from {@code observe} calls, which read pagemap and
- * files such as smaps and vmstat. A counter is recorded as its change since before the first call. The resource
- * {@code ignored.txt} lists the observables that are left out.
+ * <p>An {@link Observable} is one thing that can be seen. It has a name, such as {@code VmLck in status}, and a place,
+ * such as {@code of A} for the process A. A behaviour maps each observable to its value as text.
+ *
+ * <p>A behaviour starts at the <em>tested call</em>. The calls after the tested call only examine its effect: they
+ * observe the pages, swap them out, and read them back. Results and data come from the calls themselves. Page states
+ * and counters come from {@code observe} calls, which read pagemap and files such as smaps and vmstat. A counter is
+ * recorded as its change since before the tested call. The resource {@code ignored.txt} lists the observables that are
+ * left out.
  */
 public final class Behaviour {
-    /** Matches the names that {@code ignored.txt} lists. */
+    /**
+     * Matches the names that {@code ignored.txt} lists. In that file, an unindented line has regular expressions,
+     * separated by {@code " | "}. An indented line gives the reason, and a line with {@code #} is a comment. All
+     * expressions are joined into one pattern.
+     */
     private static final Pattern IGNORED = Pattern.compile(Resource.text(Behaviour.class, "ignored.txt")
             .lines()
             .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith(" "))
@@ -47,21 +55,30 @@ public final class Behaviour {
     /** The value of a missing observable. So a counter that a patch adds is no difference as long as it stays 0. */
     private static final String ZERO = "0";
 
+    /** The files whose counters cover the whole machine. See {@link #machineWide}. */
     private static final Pattern MACHINE_WIDE_FILES = Pattern.compile("vmstat|meminfo|hugepages-\\d+kB");
     private static final String RESULT_PREFIX = "result of ";
     /** An observable that is present only if the program ended early. */
     private static final Observable EARLY_END = new Observable(Category.RESULT, "end of the program", "");
 
+    /** The value of each observable, in the order of observation. */
     private final Map<Observable, String> values = new LinkedHashMap<>();
-    /** The values of the observables that are counters, as numbers. */
+    /**
+     * For each observable that is a counter, its value as a number. This gives the direction of a {@link Difference}.
+     */
     private final Map<Observable, Long> amounts = new HashMap<>();
 
-    /** The absolute value of each counter, by name. */
+    /**
+     * The value of each counter as it was read, by name. In contrast, {@link #values} has the change of the counter.
+     */
     private final Map<String, Long> counters = new LinkedHashMap<>();
 
     private final List<PageState> pages = new ArrayList<>();
 
-    /** Whether a call of the program works on all memory. Then the counters of the whole machine cannot be compared. */
+    /**
+     * Whether a call of the program works on all of the machine's memory. The effect of such a call depends on where
+     * the boot has put things, so the counters of the whole machine cannot be compared.
+     */
     private final boolean machineWide;
 
     /**
@@ -84,9 +101,10 @@ public final class Behaviour {
     }
 
     /**
-     * Collects the behaviour from a trace, beginning with call number {@code first}, counted from 1.
+     * Collects the behaviour from a trace, beginning with the tested call.
      *
-     * @param startCounters the {@link #counters} before that call. They are subtracted, since two kernels boot to
+     * @param first the number of the tested call, counted from 1
+     * @param startCounters the {@link #counters} before the tested call. They are subtracted, since two kernels boot to
      *     different values
      */
     public static Behaviour of(Program program, Trace trace, int first, Map<String, Long> startCounters) {
@@ -108,7 +126,9 @@ public final class Behaviour {
             }
             if (call.type() == CallType.OBSERVE) {
                 PageState.of(program, trace, number).forEach(this::addPage);
-                addFiles(trace.text(number), "of " + Arg.MM.text(call.mm()), startCounters);
+                // Processes are named by letters, so this is "of A" or "of B".
+                String ofProcess = "of " + Arg.MM.text(call.mm());
+                addFiles(trace.text(number), ofProcess, startCounters);
             } else {
                 // The calls after the tested call read the pages back once they have been swapped out.
                 String when = number == first ? "" : "after swap-out";
@@ -119,11 +139,13 @@ public final class Behaviour {
 
     /** Removes the observables that vary from boot to boot, even on the same kernel. */
     private void removeIncomparable(Program program, CallType tested) {
+        // For small hugetlb pages, the kernel does not tell reliably whether a page is shared.
         if (!PageState.reportsSharing(program)) {
             values.keySet().removeIf(observable -> Smaps.HUGETLB_SHARING.contains(observable.name()));
         }
         if (CallTable.row(tested).has(CallRow.Flag.NOT_COMPARED)) {
-            // Keep only the return value of the tested call, and whether the program ended early.
+            // The pages that this type of call picks vary. So keep only its return value, and whether the program ended
+            // early.
             String result = RESULT_PREFIX + tested.text();
             values.keySet().removeIf(observable -> !observable.name().equals(result) && !observable.equals(EARLY_END));
         }
@@ -173,7 +195,10 @@ public final class Behaviour {
         return values.getOrDefault(observable, ZERO);
     }
 
-    /** Returns the value of the observable that a counterexample names in its title. */
+    /**
+     * Returns the value of an observable that is given as text, as in the title of a saved failure. Returns 0 if the
+     * observable was not seen.
+     */
     public String value(String subject) {
         for (Observable observable : values.keySet()) {
             if (observable.toString().equals(subject)) {
@@ -189,13 +214,18 @@ public final class Behaviour {
         state.values().forEach((name, value) -> values.put(new Observable(Category.PAGE_STATE, name, where), value));
     }
 
-    /** Adds a call's result, and what it saw in each page. {@code when} is empty for the call under test. */
+    /**
+     * Adds a call's result, and what it saw in each page. {@code when} is empty for the tested call. For a later call
+     * it is a phrase that becomes part of each observable's place, so that the observables of different calls stay
+     * apart.
+     */
     private void addCall(Call call, Observation seen, String when) {
         String name = call.type().text();
-        values.put(
-                new Observable(Category.RESULT, RESULT_PREFIX + name, when.isEmpty() ? "" : "(" + call + ") " + when),
-                seen.result() < 0 ? Errno.text(seen.result()) : Long.toString(seen.result()));
+        String whichCall = when.isEmpty() ? "" : "(" + call + ") " + when;
+        String result = seen.result() < 0 ? Errno.text(seen.result()) : Long.toString(seen.result());
+        values.put(new Observable(Category.RESULT, RESULT_PREFIX + name, whichCall), result);
         for (int i = 0; i < seen.pages().size(); i++) {
+            // A call names its first page either by address (va) or by file offset (off), and the other one is 0.
             String page = "page " + (call.va() + call.get(Arg.OFF) + i) + " in " + Arg.MM.text(call.mm());
             values.put(
                     new Observable(Category.DATA, name, "of " + page + (when.isEmpty() ? "" : " " + when)),
@@ -203,7 +233,11 @@ public final class Behaviour {
         }
     }
 
-    /** Describes an access by the granule that its call names. The specification checks all other granules. */
+    /**
+     * Describes an access to a page by its fault, or else by the data and the MTE tag that it has read. A granule is
+     * the 16 bytes that share a tag. Only the granule that the call names is described, since the check against the
+     * specification covers all other granules.
+     */
     private static String describeAccess(Call call, Observation.Access access) {
         if (access.fault() != Observation.Fault.NONE) {
             return access.fault().toString();
@@ -221,10 +255,11 @@ public final class Behaviour {
 
     /**
      * Adds the files that {@code observe} has read. The text has one section for each file: a form feed, the file's
-     * name on a line, and then lines of a key and a value. The section {@code range} is no file, but locates the
-     * program's pages for {@link Smaps}.
+     * name on a line, and then lines of a key and a value. Two sections are special. The section {@code range} locates
+     * the program's pages, so that {@link Smaps} can pick their VMAs from the later section {@code smaps}. The section
+     * {@code file} has counters of the file that the program maps.
      */
-    private void addFiles(String text, String process, Map<String, Long> startCounters) {
+    private void addFiles(String text, String ofProcess, Map<String, Long> startCounters) {
         String range = "";
         for (String section : text.split("\f")) {
             List<String> lines = section.lines().toList();
@@ -235,10 +270,10 @@ public final class Behaviour {
                 case "range" -> range = body.get(0);
                 case "smaps" ->
                     Smaps.parse(range, body)
-                            .forEach((name, value) -> putUnlessIgnored(Category.PROCESS, name, process, value));
+                            .forEach((name, value) -> putUnlessIgnored(Category.PROCESS, name, ofProcess, value));
                 case "status" ->
                     body.forEach(
-                            line -> putUnlessIgnored(Category.PROCESS, key(line) + " in status", process, rest(line)));
+                            line -> putUnlessIgnored(Category.PROCESS, key(line) + " in status", ofProcess, rest(line)));
                 case "file" ->
                     body.forEach(
                             line -> putCounter(key(line), "of the file", CounterFiles.number(rest(line)), rest(line)));
@@ -261,7 +296,7 @@ public final class Behaviour {
         if (change != 0 && comparable) {
             String sign = change > 0 ? "+" : "";
             String unit = line.endsWith("kB") ? " kB" : "";
-            putCounter(name, "", change, sign + change + unit);
+            putCounter(name, /* where= */ "", change, sign + change + unit);
         }
     }
 

@@ -16,12 +16,13 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Knows all {@link LeakCounter}s, reads their values from a guest, and finds them by name.
+ * Knows all {@link LeakCounter}s, reads their values from a guest, and finds them by name. A leak counter is a number
+ * that the kernel shows, and that keeps moving (<em>drifts</em>) when a leaking program is repeated.
  *
  * <p>The counters come from four sources, in this order:
  *
  * <ol>
- *   <li>the {@link CounterSums}, which are written by hand for resources such as swap slots;
+ *   <li>the <em>sums</em> of {@link CounterSums}, which are written by hand for resources such as swap slots;
  *   <li>the number of objects in each slab cache;
  *   <li>each line of vmstat, meminfo and the cgroups' memory.stat;
  *   <li>some counters in sysfs and of the swap devices.
@@ -32,6 +33,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A counter is a sum of {@link Term}s. Each term names a factor, a file, and the key of a number in that file. The
  * empty key stands for a file that holds just one number. A counter's <em>quantity</em> is the name of what it counts.
+ * A counter also has a direction. The counters in this catalog watch for a rise of their quantity, and the
+ * <em>reversed</em> counter watches for a fall of the same quantity.
  */
 final class CounterCatalog {
     static final int SMALLEST_PAGE_SIZE = 4096;
@@ -41,6 +44,7 @@ final class CounterCatalog {
     /** The zram devices that programs swap to. The last one has a backing device. */
     private static final int ZRAM_DEVICES = 3;
 
+    /** The end of a slab counter's quantity, as in {@code kmalloc-128 objects}. */
     private static final String OBJECTS = " objects";
     private static final String SLABS = "/sys/kernel/slab/";
 
@@ -49,6 +53,7 @@ final class CounterCatalog {
      */
     private static final Pattern SAFE_NAME = Pattern.compile("[\\w().-]+");
 
+    /** Matches the slab caches that are left out, because a correct kernel does not free their objects at once. */
     private static final Pattern UNCOUNTED_SLABS =
             Pattern.compile(String.join("|", BootParameters.UNCOUNTED_SLABS).replace("*", ".*"));
 
@@ -72,7 +77,7 @@ final class CounterCatalog {
         }
 
         LeakCounter counter(String name) {
-            return counterOf(name + suffix(), new Term(1, path, name + delimiter));
+            return counterOf(name + suffix(), new Term(/* factor= */ 1, path, name + delimiter));
         }
     }
 
@@ -89,12 +94,18 @@ final class CounterCatalog {
         return BY_PAGE_SIZE.computeIfAbsent(pageSize, CounterCatalog::new);
     }
 
-    /** The counter of a slab cache. Its term is for C reproducers; pagetwin reads all caches at once from slabinfo. */
+    /**
+     * Returns the counter of a slab cache. Its term names the cache's file in sysfs, which only a generated C
+     * reproducer reads. This class reads all caches at once from slabinfo.
+     */
     static LeakCounter slab(String cache) {
-        return LeakCounter.rising(cache + OBJECTS, Type.SLAB, new Term(1, SLABS + cache + "/objects", ""));
+        return LeakCounter.rising(cache + OBJECTS, Type.SLAB, new Term(/* factor= */ 1, SLABS + cache + "/objects", ""));
     }
 
-    /** The file that holds 1 if the objects of a slab counter wait for a shrinker to free them. */
+    /**
+     * Returns the path of the sysfs file {@code reclaim_account} of a slab counter's cache. That file holds 1 if the
+     * cache's objects wait for a shrinker to free them.
+     */
     static String reclaimableFlag(LeakCounter slab) {
         return slab.terms().get(0).path().replaceFirst("objects$", "reclaim_account");
     }
@@ -107,7 +118,8 @@ final class CounterCatalog {
         Map<LeakCounter, Long> slabs = countsSlabs ? readSlabs(files) : Map.of();
         Map<LeakCounter, Long> values = new LinkedHashMap<>();
         for (LeakCounter counter : sums) {
-            // Some of the sums are slab counters. They take their value from slabinfo, but keep their early place.
+            // Some of the sums are slab counters. Such a sum takes its value from slabinfo, and is added here so that
+            // it comes early in the map.
             Long objects = slabs.get(counter);
             if (objects != null) {
                 values.put(counter, objects);
@@ -152,11 +164,14 @@ final class CounterCatalog {
     }
 
     /**
-     * Whether this kernel has what a sum needs. A sum with a subtracted term needs all its terms: if a patch renamed
-     * one side, the difference would drift for ever and look like a leak.
+     * Whether this kernel has what a sum needs. A missing term normally counts as 0. But a sum with a subtracted term
+     * needs all its terms: if a patch renamed the counter of one term, the difference would drift for ever and look
+     * like a leak.
      */
     private static boolean canAddUp(LeakCounter counter, CounterFiles files, boolean countsSlabs) {
-        // Where slabs cannot be counted, KASAN may be allocating pages of its own.
+        // UNACCOUNTED is the allocated memory that no counter of the kernel explains, so all other uses must be known.
+        // Without exact slab counts, the kernel may have KASAN, which allocates pages of its own. Without the file
+        // BRD_PAGES, the pages of the RAM disk are unknown.
         if (counter.quantity().equals(CounterSums.UNACCOUNTED)
                 && (!countsSlabs || files.entries(CounterSums.BRD_PAGES).isEmpty())) {
             return false;
@@ -182,8 +197,9 @@ final class CounterCatalog {
     }
 
     /**
-     * Whether a counter is one of the {@link CounterSums}, or a decrease that has a name of its own there. See
-     * {@link LeakCounter#primary}.
+     * Whether a counter is <em>primary</em>, so that its drift is always reported. One leak moves many counters, so
+     * other counters are reported only if no primary counter has drifted. The rise of each sum is primary. A fall is
+     * primary only if it has a name of its own, such as "releases of hugetlb reservations".
      */
     boolean isPrimary(LeakCounter counter) {
         if (counter.direction() == Direction.DOWN) {
@@ -205,6 +221,7 @@ final class CounterCatalog {
                 return counter.reversed();
             }
         }
+        // The name is a quantity, or "decrements of " and a quantity for the reversed counter.
         if (!name.startsWith(CounterSums.DECREMENTS)) {
             return slabOrStatisticsCounter(name);
         }
@@ -212,7 +229,10 @@ final class CounterCatalog {
         return rising == null ? null : rising.reversed();
     }
 
-    /** Returns the counter of a slab cache or of a line in a statistics file, or null. */
+    /**
+     * Returns the counter for a quantity such as {@code kmalloc-128 objects} or {@code nr_mlock in vmstat}. Returns
+     * null for a quantity of any other form.
+     */
     private static @Nullable LeakCounter slabOrStatisticsCounter(String quantity) {
         String name = quantity.split(" ", 2)[0];
         if (!SAFE_NAME.matcher(name).matches()) {
@@ -226,24 +246,27 @@ final class CounterCatalog {
         return quantity.equals(name + OBJECTS) ? slab(name) : null;
     }
 
-    /** The counters that have a file each. Each file costs a request, so only two sizes of THP are read. */
+    /**
+     * Returns the counters in sysfs and of the swap devices. Reading a file costs a round trip to the guest, so only
+     * two sizes of THP are read: the size of a contiguous PTE block, and the size of a PMD.
+     */
     private static List<LeakCounter> sysfsCounters(int pageSize) {
         List<LeakCounter> counters = new ArrayList<>();
         for (int kilobytes : List.of(CounterSums.contpteKilobytes(pageSize), CounterSums.pmdKilobytes(pageSize))) {
             String size = "hugepages-" + kilobytes + "kB";
             for (String name : List.of("nr_anon", "nr_anon_partially_mapped")) {
                 String path = THP + size + "/stats/" + name;
-                counters.add(counterOf(name + " in " + size, new Term(1, path, "")));
+                counters.add(counterOf(name + " in " + size, new Term(/* factor= */ 1, path, "")));
             }
         }
-        counters.add(counterOf("ksm_zero_pages in ksm", new Term(1, "/sys/kernel/mm/ksm/ksm_zero_pages", "")));
+        counters.add(counterOf("ksm_zero_pages in ksm", new Term(/* factor= */ 1, "/sys/kernel/mm/ksm/ksm_zero_pages", "")));
         counters.addAll(swapDeviceCounters());
         return counters;
     }
 
     /**
      * What the swap devices count themselves. The columns are in Documentation/admin-guide/blockdev/zram.rst and
-     * proc_swaps(5).
+     * proc_swaps(5). {@code Term.inColumn(path, n)} is the n-th word of the file, counted from 1.
      */
     private static List<LeakCounter> swapDeviceCounters() {
         List<LeakCounter> counters = new ArrayList<>();
@@ -258,6 +281,7 @@ final class CounterCatalog {
             counters.add(counterOf("same_pages" + suffix, Term.inColumn(path, 6)));
             counters.add(counterOf("huge_pages" + suffix, Term.inColumn(path, 8)));
         }
+        // Only the last device, zram2, has a backing device.
         counters.add(counterOf("bd_count in zram2/bd_stat", Term.inColumn(ZRAM + "2/bd_stat", 1)));
         return counters;
     }
@@ -267,6 +291,7 @@ final class CounterCatalog {
         return LeakCounter.rising(quantity, TYPES_BY_QUANTITY.computeIfAbsent(quantity, CounterCatalog::typeOf), term);
     }
 
+    /** Returns the type from the first matching rule. A counter without a rule may move in any way. */
     private static Type typeOf(String quantity) {
         for (TypeRule rule : TYPE_RULES) {
             if (rule.quantities().matcher(quantity).matches()) {
@@ -276,6 +301,7 @@ final class CounterCatalog {
         return Type.UNCONSTRAINED;
     }
 
+    /** Parses {@code counters.txt}. Each line has a type, a space, and a regular expression for quantities. */
     private static List<TypeRule> readTypeRules() {
         List<TypeRule> rules = new ArrayList<>();
         for (String line : Resource.text(CounterCatalog.class, "counters.txt").split("\n")) {

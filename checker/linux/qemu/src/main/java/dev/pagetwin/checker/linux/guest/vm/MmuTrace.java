@@ -265,13 +265,18 @@ public final class MmuTrace {
      * range. Its field op2 says what it invalidates. "Last level" means that cached upper table entries stay.
      *
      * <pre>
-     * CRm for  address  range       op2  name     ASIDs  addresses  levels
-     * outer       1       5          0   VMALLE1  all    all        all
-     * inner       3       2          1   VAE1     one    given      all
-     * local       7       6          2   ASIDE1   one    all        all
-     *                                3   VAAE1    all    given      all
-     *                                5   VALE1    one    given      last
-     *                                7   VAALE1   all    given      last
+     * CPUs             CRm with one address  CRm with a range
+     * outer shareable  1                     5
+     * inner shareable  3                     2
+     * local            7                     6
+     *
+     * op2  name     ASIDs  addresses  levels
+     * 0    VMALLE1  all    all        all
+     * 1    VAE1     one    given      all
+     * 2    ASIDE1   one    all        all
+     * 3    VAAE1    all    given      all
+     * 5    VALE1    one    given      last
+     * 7    VAALE1   all    given      last
      * </pre>
      *
      * <p>Outer and inner (shareable) instructions are broadcast to the other CPUs.

@@ -16,17 +16,26 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>It has two ways of returning to an earlier state. Normally the QEMU plugin saves and restores snapshots. If this
  * QEMU cannot do that, the VM boots again and repeats the requests that led to the state, which works because the guest
  * is deterministic. {@link #slowBecause} then gives the reason.
+ *
+ * <p>A {@link Guest} is one running QEMU process, and this class sends it <em>requests</em>, such as "run this
+ * program". The <em>executor</em> is pagetwin's program in the guest, which serves the requests. The <em>initial
+ * state</em> is the guest after its boot and a short warm-up. In that state, free pages hold <em>stale</em> data and
+ * MTE tags, so that a test notices if it is given uninitialised memory. A program can <em>pause</em> between its calls,
+ * and be continued later with further calls.
  */
 final class QemuVm implements Vm {
     /**
-     * The empty program, which warms the kernel up. A bug that shows during the warm-up has no counterexample, so the
-     * warm-up runs as little of the kernel as it can.
+     * The empty program, which warms the kernel up. A bug that shows during the warm-up cannot be reported with a
+     * program that reproduces it, so the warm-up runs as little of the kernel as it can.
      */
     private static final Program EMPTY = new Program(Call.of(CallType.SETUP), List.of());
 
     /** A program that has paused after {@code calls} calls, and its trace so far. */
     private record Pause(Program program, int calls, Trace trace) {
-        /** Whether a program has the same setup, and starts with the calls that have already run. */
+        /**
+         * Whether a program has the same setup, and starts with the calls that have already run. The two programs must
+         * also agree in whether they have races, since the executor is told that when a program starts.
+         */
         boolean isContinuedBy(Program next) {
             return next.setup().equals(program.setup())
                     && next.uses(Arg.RACE) == program.uses(Arg.RACE)
@@ -36,7 +45,8 @@ final class QemuVm implements Vm {
     }
 
     /**
-     * A state of the guest, as a linked list of the requests that lead to it from the initial state.
+     * A state of the guest, as a linked list of the requests that lead to it from the initial state. Each request makes
+     * a new object, so states are compared by identity.
      *
      * @param before the state before the last request; null for the initial state
      * @param pause the paused program, or null if there is none
@@ -76,29 +86,34 @@ final class QemuVm implements Vm {
         // What this QEMU lacks for snapshots, or null if it can take them.
         String lacking = guest.lacking();
         if (lacking != null) {
+            // The executor then writes the stale tags itself, and it reaches only 8 MB. See initialState().
             return new QemuVm(config, guest, "QEMU lacks " + lacking + "; also, only 8 MB of free pages hold tags");
         }
-        // A kernel that has crashed during its boot cannot be tested. The caller sees the crash in the boot trace.
-        String failure = guest.alive() ? testSnapshots(config, guest) : null;
-        if (failure == null) {
+        // The snapshots cannot be tested if the kernel has crashed during its boot. The caller sees the crash in the
+        // boot trace.
+        String snapshotProblem = guest.alive() ? testSnapshots(config, guest) : null;
+        if (snapshotProblem == null) {
             return new QemuVm(config, guest, /* slowBecause= */ null);
         }
+        // The failed test has left the guest in an unknown state, so boot a fresh guest.
         guest.close();
-        return new QemuVm(config, initialState(config), "QEMU's snapshots failed their test: " + failure);
+        return new QemuVm(config, initialState(config), "QEMU's snapshots failed their test: " + snapshotProblem);
     }
 
     /**
-     * Boots a guest, runs the warm-up program for swapon and one-time allocations, and fills free pages with stale
-     * data.
+     * Boots a guest, and brings it to the initial state with three requests. The empty program turns swap on, and lets
+     * the kernel make its one-time allocations. {@code SETTLE} lets the kernel finish its deferred work.
+     * {@code SCRIBBLE} fills free pages with stale data.
      */
     static Guest initialState(VmConfig config) {
         Guest guest = Guest.boot(config);
-        // Without snapshots, the executor itself has to put stale tags on free pages.
+        // With snapshots, the plugin puts the stale tags on free pages. Without them, SCRIBBLE has to do that, which
+        // its argument 1 asks for.
         boolean canTakeSnapshots = guest.lacking() == null;
         int withTags = canTakeSnapshots ? 0 : 1;
         for (byte[] request : List.of(
                 Protocol.run(EMPTY, /* profile= */ false, Protocol.NO_CALL),
-                Protocol.request(Request.SETTLE, 0),
+                Protocol.request(Request.SETTLE, /* argument= */ 0),
                 Protocol.request(Request.SCRIBBLE, withTags))) {
             if (guest.alive()) {
                 guest.exchange(request, guest.bootTrace());
@@ -112,7 +127,9 @@ final class QemuVm implements Vm {
         try {
             guest.send(Protocol.request(Request.SAVE, Snapshot.INITIAL.ordinal()));
             QemuVm vm = new QemuVm(config, guest, /* slowBecause= */ null);
-            return vm.sample().equals(vm.sample()) ? null : "two runs from one snapshot differ";
+            Sample first = vm.sample();
+            Sample second = vm.sample();
+            return first.equals(second) ? null : "two runs from one snapshot differ";
         } catch (GuestException e) {
             return String.valueOf(e.getMessage());
         }
@@ -122,11 +139,14 @@ final class QemuVm implements Vm {
         return slowBecause == null;
     }
     
-    /** Runs the warm-up program, and returns to the initial state. */
+    /**
+     * Runs the empty program, lets the kernel settle, and goes back to the initial state. Returns what was measured.
+     */
     private Sample sample() {
         Trace run = run(EMPTY, /* profile= */ false);
         Trace settled = guest.alive() ? settle() : run;
         reset();
+        // completion(0) is the result of the setup, with its start and end time.
         return new Sample(String.valueOf(run.completion(0)), run.instructions(), settled.instructions(), settled.end());
     }
 
@@ -148,7 +168,7 @@ final class QemuVm implements Vm {
 
     @Override
     public void save() {
-        // The initial state and the saved state already have snapshots.
+        // No new snapshot is needed if the guest is in the initial state or in the saved state.
         if (hasSnapshots() && state != savedState && state != INITIAL) {
             guest.send(Protocol.request(Request.SAVE, Snapshot.POINT.ordinal()));
         }
@@ -173,6 +193,7 @@ final class QemuVm implements Vm {
         guest.close();
         guest = initialState(config);
         List<byte[]> requests = new ArrayList<>();
+        // Walk back to the initial state, and collect the requests with the oldest first.
         for (State step = savedState; step != null && step != INITIAL; step = step.before()) {
             requests.add(0, step.request());
         }
@@ -193,8 +214,10 @@ final class QemuVm implements Vm {
     }
 
     /**
-     * @throws IllegalArgumentException if {@code calls} is not the end of a later step, or the program does not
-     *     continue the paused one
+     * Runs a program, or continues the paused program, and pauses it after its first {@code calls} calls.
+     *
+     * @throws IllegalArgumentException if those calls have already run, if the pause would fall inside a race, or if
+     *     the program does not continue the paused program
      */
     @Override
     public Trace runTo(Program program, int calls, boolean profile) {
@@ -203,8 +226,11 @@ final class QemuVm implements Vm {
         if (alreadyPassed || !endsStep(program, calls)) {
             throw new IllegalArgumentException("found call " + calls + ", expected the end of a later step");
         }
-        Trace trace = exchange(Protocol.run(program, profile, calls + 1), traceSoFar(program));
+        // Calls are numbered from 1, and the request names the call before which to pause.
+        int nextCall = calls + 1;
+        Trace trace = exchange(Protocol.run(program, profile, nextCall), traceSoFar(program));
         if (trace.end() == Trace.End.PAUSED) {
+            // exchange() has recorded the new state. Add the pause to that state.
             state = new State(state.before(), state.request(), new Pause(program, calls, trace));
         }
         return trace;
@@ -215,6 +241,7 @@ final class QemuVm implements Vm {
      * the calls that race with it. The first call's argument {@link Arg#RACE} says how many racing calls follow.
      */
     private static boolean endsStep(Program program, int calls) {
+        // Go from step to step, until the wanted number of calls is reached or passed.
         int end = 0;
         while (end < Math.min(calls, program.calls().size())) {
             end += 1 + program.calls().get(end).get(Arg.RACE);
@@ -239,7 +266,7 @@ final class QemuVm implements Vm {
 
     @Override
     public Trace settle() {
-        return betweenPrograms(Protocol.request(Request.SETTLE, 0));
+        return betweenPrograms(Protocol.request(Request.SETTLE, /* argument= */ 0));
     }
 
     @Override
@@ -266,7 +293,7 @@ final class QemuVm implements Vm {
     @Override
     public Trace proceed() {
         // A user's program is never saved while it runs, so this request need not be recorded in the state.
-        return guest.exchange(Protocol.request(Request.PROCEED, 0), new Trace());
+        return guest.exchange(Protocol.request(Request.PROCEED, /* argument= */ 0), new Trace());
     }
 
     /** Sends a request that is not allowed while a program is paused. */
