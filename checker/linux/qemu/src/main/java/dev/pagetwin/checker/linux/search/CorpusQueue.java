@@ -15,8 +15,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Chooses the earlier test from which a {@link Source}, a generator of tests, derives its next test. The earlier tests
- * are the {@link Transition}s of the {@link Corpus}, each one call in one state of memory. Each source has a queue of its
- * own. Each time the queue returns a transition, that transition has had a <em>turn</em>.
+ * are the {@link Transition}s of the {@link Corpus}, each one call in one state of memory. Each source has a queue of
+ * its own. Each time the queue returns a transition, that transition has had a <em>turn</em>.
  *
  * <p>The queue alternates between two ways to choose:
  *
@@ -27,9 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>A transition's {@link Distance} says how near its call came to the patch: it ran changed code, only entered a
- * changed function, or did neither. Transitions that are further away than {@link Corpus#maxUsefulDistance} get no turn.
- * A state consists of a <em>start state</em>, which has <em>values</em> such as {@code folio=pmd}, and the calls made
- * after it. An <em>entry</em> is a transition that the corpus has kept because something about it was new.
+ * changed function, or did neither. Transitions that are further away than {@link Corpus#maxUsefulDistance} get no
+ * turn. A state consists of a <em>start state</em>, which has <em>values</em> such as {@code folio=pmd}, and the calls
+ * made after it. An <em>entry</em> is a transition that the corpus has kept because something about it was new.
  */
 public final class CorpusQueue {
     /** Programs that cost fewer steps than this count as equally cheap. A step is the unit of the search's budget. */

@@ -37,10 +37,11 @@ import java.util.function.BiConsumer;
  *   <li>the first saved counterexample that took it.
  * </ul>
  *
- * <p>The {@link Scheduler} passes the result of each job to {@link #take}, and {@link #build} finally returns the index.
- * Cost is measured in <em>steps</em>, the unit of the search's budget. An <em>idle</em> transition has no call of its
- * own; it only builds its state and reads it back. {@link Code} is a set of instructions, and {@link Code#path} is a
- * hash of that set. The index stores a transition as a <em>program</em>: the {@link State} that ends with its call.
+ * <p>The {@link Scheduler} passes the result of each job to {@link #take}, and {@link #build} finally returns the
+ * index. Cost is measured in <em>steps</em>, the unit of the search's budget. An <em>idle</em> transition has no call
+ * of its own; it only builds its state and reads it back. {@link Code} is a set of instructions, and {@link Code#path}
+ * is a hash of that set. The index stores a transition as a <em>program</em>: the {@link State} that ends with its
+ * call.
  */
 public final class IndexBuilder implements Scheduler.Listener {
     /** Once a function has this many paths, a further one is kept only if it runs new instructions. */

@@ -218,7 +218,8 @@ public final class Subject {
         long duration =
                 call.type() == CallType.EXIT ? trace.instructionsSincePause() : completion.end() - completion.start();
         int reachableByDelay = (int) Math.min(duration, Arg.DELAY.max());
-        // The points are the moments at which the call can be interrupted.
+        // The points are the moments at which the call drops a lock or runs changed code. The footprint is its accesses
+        // to shared kernel memory.
         return new Profile(trace.points(callNumber), reachableByDelay, trace.footprint(callNumber));
     }
 

@@ -25,9 +25,9 @@ import java.util.Set;
  * 8, and a value that is listed twice in {@code dice.of} is twice as likely.
  *
  * <p>Every argument of a call is an int, and {@code call.has(arg)} means that the argument is not at its default. For
- * example, an mmap without {@link Arg#MAP} is anonymous. The <em>setup</em> is a program's first call. It holds settings
- * such as the folio order, and whether the program's file is on a disk ({@link Arg#FILE}). An <em>access</em> is a call
- * that only reads or writes memory. {@code mm} is the number of a process.
+ * example, an mmap without {@link Arg#MAP} is anonymous. The <em>setup</em> is a program's first call. It holds
+ * settings such as the folio order, and whether the program's file is on a disk ({@link Arg#FILE}). An <em>access</em>
+ * is a call that only reads or writes memory. {@code mm} is the number of a process.
  *
  * <p>The <em>focus</em> is the range of the previous call. A program is <em>unchecked</em> if the specification does
  * not judge its reads, which allows mappings that the specification does not model. A <em>granule</em> is the 16 bytes

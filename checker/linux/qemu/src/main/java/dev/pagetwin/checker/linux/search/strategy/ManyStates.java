@@ -193,6 +193,7 @@ final class ManyStates implements Source {
         private void raceIn(AddressSpace space, Target target, Worker worker, Dice dice) {
             long limit = worker.steps() + SearchBudget.STEPS_PER_JOB;
             RaceRunner runner = new RaceRunner(worker, target.state, dice);
+            // forThread() cuts a memory access to one instruction, and gives the two threads different addresses.
             Call testedCall = RaceRunner.forThread(space.place(target.move), /* thread= */ 0);
             for (Move partner : target.partners) {
                 if (worker.hasSpent(limit)) {
@@ -203,8 +204,8 @@ final class ManyStates implements Source {
                 List<Call> calls =
                         partnerGoesFirst ? List.of(partnerCall, testedCall) : List.of(testedCall, partnerCall);
                 Race race = Race.of(space, cpus, calls);
-                // The race is null if these two calls cannot race here. If the runner returns false, the remaining
-                // partners are skipped.
+                // The race is null if these two calls cannot run at once. If a race does not pass, the target is given
+                // up.
                 if (race != null && !runner.runRandomSchedule(race)) {
                     return;
                 }

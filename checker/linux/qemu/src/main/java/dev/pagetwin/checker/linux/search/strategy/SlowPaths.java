@@ -56,9 +56,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * changed code that nothing else has run, the path becomes relevant.
  *
  * <p>The search takes jobs from {@link #next}, and hands their results to {@link #learn}. Its budget is measured in
- * <em>steps</em>. The {@link Corpus} holds its <em>transitions</em>, each a call that was tested in one state of memory.
- * A {@link StartState} describes a prepared mapping. It has one <em>value</em> in each <em>dimension</em>; for example,
- * {@code folio=contpte} is a value of the dimension {@code folio}.
+ * <em>steps</em>. The {@link Corpus} holds its <em>transitions</em>, each a call that was tested in one state of
+ * memory. A {@link StartState} describes a prepared mapping. It has one <em>value</em> in each <em>dimension</em>; for
+ * example, {@code folio=contpte} is a value of the dimension {@code folio}.
  */
 public final class SlowPaths implements Source {
     /** The most programs with gigantic pages in one job. */

@@ -33,9 +33,9 @@ import java.util.stream.Stream;
  * </ol>
  *
  * <p>A unit's {@code first()} and {@code last()} are line numbers, and its depth is the number of blocks around it. A
- * {@code CONTROL} unit is the head of a branch or loop, such as {@code if (x)} or {@code else}. A unit's {@code words()}
- * are its tokens, and its {@code names()} are the identifiers among them. The line table maps source lines to
- * instructions.
+ * {@code CONTROL} unit is the head of a branch or loop, such as {@code if (x)} or {@code else}. A unit's
+ * {@code words()} are its tokens, and its {@code names()} are the identifiers among them. The line table maps source
+ * lines to instructions.
  */
 final class LastConditions {
     /** The most files that are searched for the callers of one function. */
