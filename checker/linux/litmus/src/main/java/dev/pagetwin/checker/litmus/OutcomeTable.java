@@ -163,8 +163,8 @@ public record OutcomeTable<C extends Column>(
     }
 
     /**
-     * The exemptions that the patched kernel needs, and its base does not. An {@link Exemption} is a reason why code
-     * that seems to break a rule of TLB maintenance is still accepted. Empty unless every case is compared.
+     * The exemptions that the patched kernel needs, and its base does not. An {@link Exemption} is a place where Linux
+     * departs from a rule of TLB maintenance on purpose. Empty unless every case is compared.
      */
     private List<Exemption> newExemptions() {
         Column unpatched = base;
