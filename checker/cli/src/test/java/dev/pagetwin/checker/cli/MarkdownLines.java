@@ -6,7 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The rule for a line of Markdown prose: it fits in 120 columns, or it is one sentence. */
-final class MarkdownLines {
+public final class MarkdownLines {
     private static final int COLUMNS = 120;
 
     /** A table row, a heading or HTML, none of which can be continued on the next line. */
@@ -24,7 +24,7 @@ final class MarkdownLines {
     private MarkdownLines() {}
 
     /** Gives each sentence of a long line a line of its own. The page renders as before. */
-    static String splitLongLines(String page) {
+    public static String splitLongLines(String page) {
         List<String> lines = new ArrayList<>();
         boolean inCodeBlock = false;
         for (String line : page.split("\n", -1)) {

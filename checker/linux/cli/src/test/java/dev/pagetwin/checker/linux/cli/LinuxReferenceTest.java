@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.cli.CommandsPage;
 import dev.pagetwin.checker.cli.GeneratedPages;
+import dev.pagetwin.checker.cli.MarkdownLines;
 import dev.pagetwin.checker.cli.MarkdownPages;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -27,6 +28,6 @@ class LinuxReferenceTest {
     void theFirstManualsCommandsAreTheSameBesideTheSecondProgram() {
         assertThat(MarkdownPages.ROOT.resolve("checker/docs/commands.md"))
                 .content()
-                .endsWith(CommandsPage.text(CliRun.parser()));
+                .endsWith(MarkdownLines.splitLongLines(CommandsPage.text(CliRun.parser())));
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.compat.Compatibility;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.nio.file.Files;
@@ -49,8 +50,10 @@ public class PromiseTest {
             return;
         }
         String[] rule = promise.rule().split("\\.");
-        Class<?> owner = Class.forName(Call.class.getPackageName() + "." + rule[0]);
-        if (!promise.needsBase()) {
+        if (promise.needsBase()) {
+            assertThat(promise.rule()).isEqualTo(Compatibility.class.getSimpleName());
+        } else {
+            Class<?> owner = Class.forName(Call.class.getPackageName() + "." + rule[0]);
             assertThat(owner.getDeclaredField(rule[1]).getType().getSimpleName())
                     .isEqualTo("Rule");
         }
