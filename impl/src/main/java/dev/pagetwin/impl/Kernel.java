@@ -18,18 +18,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A model of the kernel's memory management. A call such as {@code kernel.reclaim.unmap(...)} executes one atomic step;
- * see {@link KernelPaths}.
+ * see {@link KernelPaths}, which has a field for each <em>code path</em>, such as {@code reclaim}. A test may replace
+ * code paths. The standard ones are the <em>reference</em> paths. The inherited field {@code core} holds all state.
+ *
+ * <p>The {@link Geometry} gives the size of the machine, and the {@link Tuning} its kernel options. The <em>design</em>
+ * is the implementation of the architecture's hooks, which manage memory tags. A page has one tag for each
+ * <em>granule</em>.
  *
  * <p>An index outside the {@link Geometry} throws {@link IndexOutOfBoundsException}; a range past the end of an address
  * space is rejected. Any page of a folio identifies the folio. Addresses and lengths are in pages; data values and tags
  * are 0 to 15. The kernel boots with one empty address space, number 0, and with swap enabled. Not thread-safe.
  */
 public final class Kernel extends KernelPaths {
-    /** A PFN or slot argument that makes the allocation fail. */
+    /** Pass this instead of a PFN or a slot to a step that allocates one, to make the allocation fail. */
     public static final int NONE = -1;
 
     /** The most tag bytes, and the most PTEs, that a snapshot may hold. */
-    private static final int MAX_SAVED = 1 << 26;
+    private static final int MAX_SNAPSHOT_ELEMENTS = 1 << 26;
 
     private final KernelView view;
     private final RepCheck repCheck;
@@ -52,6 +57,7 @@ public final class Kernel extends KernelPaths {
         repCheck = new RepCheck(core);
         referencePaths = paths.isReference();
         design.attach(core.tagAccess);
+        // Create the first address space.
         core.mms.create(0);
         design.initNewContext(0);
     }
@@ -79,7 +85,13 @@ public final class Kernel extends KernelPaths {
         return bulk;
     }
 
-    /** Prepares an access of another CPU, to race with a step. */
+    /**
+     * Prepares an access of another CPU to a page, to race with a step. The access happens just before one of the
+     * step's reads or writes of a PTE.
+     *
+     * @param beforeWrite whether the step's writes are counted, or its reads
+     * @param number the read or write before which the access happens, counted from 1
+     */
     public OtherCpu otherCpu(RacingAccess access, int mm, int va, boolean beforeWrite, int number) {
         return new OtherCpu(core.mms.tables(), access, mm, Ids.vpn(va), beforeWrite, number);
     }
@@ -102,10 +114,12 @@ public final class Kernel extends KernelPaths {
     public List<Class<?>> archClasses() {
         List<Class<?>> classes = new ArrayList<>();
         classes.add(core.arch.getClass());
-        if (core.geometry.cont() > 1) {
+        boolean hasContpte = core.geometry.cont() > 1;
+        if (hasContpte) {
             classes.add(core.mms.tables().getClass());
         }
-        if (!core.geometry.regions().isEmpty()) {
+        boolean hasDynamicTagStorage = !core.geometry.regions().isEmpty();
+        if (hasDynamicTagStorage) {
             classes.add(core.storage.getClass());
         }
         return classes;
@@ -156,8 +170,8 @@ public final class Kernel extends KernelPaths {
     }
 
     /**
-     * The part of {@link #checkRep} for derived counters, which {@link #snapshot} omits and {@link #restore}
-     * recomputes.
+     * The part of {@link #checkRep} for the counters that are kept only for speed, such as the number of PMD mappings.
+     * {@link #snapshot} omits these counters, and {@link #restore} computes them anew.
      */
     public void checkCounts() {
         repCheck.checkCounts();
@@ -170,8 +184,8 @@ public final class Kernel extends KernelPaths {
     public boolean canSnapshot() {
         Geometry geometry = core.geometry;
         return core.designState.canSave()
-                && (long) geometry.frames() * geometry.tagBytes() <= MAX_SAVED
-                && (long) geometry.mms() * geometry.vas() <= MAX_SAVED;
+                && (long) geometry.frames() * geometry.tagBytes() <= MAX_SNAPSHOT_ELEMENTS
+                && (long) geometry.mms() * geometry.vas() <= MAX_SNAPSHOT_ELEMENTS;
     }
 
     /**
@@ -185,7 +199,7 @@ public final class Kernel extends KernelPaths {
     }
 
     /**
-     * Like {@link #snapshot()}, but returns {@code earlier} if the state equals it.
+     * Like {@link #snapshot()}, but saves a copy by returning {@code earlier} itself if the state equals it.
      *
      * @throws UnsupportedOperationException if the kernel is too large for a snapshot, or the design cannot save its
      *     state
@@ -234,6 +248,7 @@ public final class Kernel extends KernelPaths {
         core.mms.load(reader);
         core.calls.load(reader);
         core.storage.load(reader);
+        // This also reads the design's state, which comes last.
         core.tagAccess.restore(core.designState, reader);
     }
 

@@ -39,6 +39,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>If no bug is known, the question's preset (a small machine configuration) is searched exhaustively for any
  *       failure.
  * </ol>
+ *
+ * <p>A {@link SeededBug} describes a known bug: the design that has it, the preset in which it shows, and how to
+ * recognise it. A <em>counterexample</em> is a sequence of steps that ends in a <em>divergence</em>, a failed check of
+ * the design against the specification. Despite its name, the class {@link Question} is not a reviewer's question. It
+ * holds the parameters of one exhaustive search.
  */
 public final class Answers {
     private static final long SEED = 1;
@@ -108,7 +113,8 @@ public final class Answers {
                 if (bug != null) {
                     answer = searchForBug(bug);
                 } else {
-                    // If the series' known bugs would get in the way, search a version in which they are fixed.
+                    // A question is either about the series as it was posted, or the known bugs of the series would get
+                    // in its way. In the second case, search review.rest(), a version in which those bugs are fixed.
                     Design searched = concern.asPosted() ? design : review.rest();
                     answer = searchForAnyFailure(searched, concern.preset());
                 }
@@ -125,6 +131,7 @@ public final class Answers {
      */
     private static @Nullable SeededBug bugToFind(Review review, Concern concern, Design design) {
         SeededBug bug = concern.bug();
+        // review.series() is the series as it was posted, which the bug names already.
         return bug == null || design.equals(review.series()) ? bug : bug.of(design);
     }
 
@@ -139,6 +146,7 @@ public final class Answers {
      * bug.
      */
     private @Nullable Answer replay(SeededBug bug) {
+        // An interrupted review replays nothing. The search that follows then reports the interruption.
         Counterexample committed = isCancelled() ? null : bug.committed();
         if (committed == null) {
             return null;
@@ -172,11 +180,13 @@ public final class Answers {
     
     /** Searches the bug's preset for that bug alone. */
     private Answer searchForBug(SeededBug bug) {
+        // Compare.RESULTS means that only a wrong result of a step counts, and not a wrong internal state.
         if (bug.compare() == Compare.RESULTS) {
             return searchAtRandom(bug);
         }
-        return searchExhaustively(
-                question(bug.design(), bug.preset()).comparing(bug.compare()).onlyMatching(bug::shownBy), bug);
+        Question forThisBugOnly =
+                searchParameters(bug.design(), bug.preset()).comparing(bug.compare()).onlyMatching(bug::shownBy);
+        return searchExhaustively(forThisBugOnly, bug);
     }
 
     /**
@@ -198,7 +208,7 @@ public final class Answers {
     /** Searches a preset for any failure. Cached, because questions share presets. */
     Answer searchForAnyFailure(Design design, String preset) {
         return answersByDesignAndPreset.computeIfAbsent(
-                new DesignInPreset(design, preset), key -> searchExhaustively(question(design, preset), /* bug= */ null));
+                new DesignInPreset(design, preset), key -> searchExhaustively(searchParameters(design, preset), /* bug= */ null));
     }
 
     /**
@@ -217,8 +227,9 @@ public final class Answers {
     }
 
     /** The parameters of an exhaustive search of a design in the preset of this name. */
-    private static Question question(Design design, String name) {
-        // The last argument turns on symmetry reduction, which is valid if the design saves tags by swap slot.
+    private static Question searchParameters(Design design, String name) {
+        // fitting() adapts the preset to the design. The last argument lets the search treat states as equal if they
+        // differ only in their numbering (symmetry reduction). That is valid if the design saves tags by swap slot.
         return Question.all(DesignPresets.fitting(Presets.get(name), design), design, design.savesTagsBySlot());
     }
 
@@ -233,9 +244,11 @@ public final class Answers {
             return new Answer(design, preset, /* explored= */ 0, "the review was interrupted", /* counterexample= */ null);
         }
         ExplorationResult explored = explorer.apply(question);
+        // The steps that lead to a failure, or null if the search has found none. Hunt.shortest() shrinks them.
         List<Op> failing = explored.failing();
         Counterexample cex = failing == null ? null : Hunt.shortest(design, explored.compare(), bug, preset, failing);
-        return new Answer(design, preset, explored.outcome().distinct(), whyIncomplete(explored), cex);
+        long statesVisited = explored.outcome().distinct();
+        return new Answer(design, preset, statesVisited, whyIncomplete(explored), cex);
     }
 
     /** Why a search proves nothing, or null if it has covered every state. */
@@ -250,6 +263,7 @@ public final class Answers {
         if (!explored.provesProgress()) {
             return "the search for deadlocks reached its limit";
         }
+        // A preset that combines features proves little if no page has met them together.
         return explored.featuresNeverTogether() ? "the features never acted on the same page" : null;
     }
 }

@@ -43,12 +43,21 @@ final class SparkCluster implements SearchCluster {
 
     private static final int MAX_PARTITIONS = 1 << 12;
 
-    /** The shards for each local thread. With only one shard each, threads would idle at the end of each level. */
+    /**
+     * The shards for each local thread. The search is breadth first, and all tasks must finish one depth before the
+     * next begins. With only one shard each, the faster threads would sit idle.
+     */
     private static final int SHARDS_PER_THREAD = 2;
 
     private final JavaSparkContext spark;
+
+    /** How a search protects its progress: whether checkpoints go to reliable storage, and how often. */
     private final SparkSearch.Safety safety;
+
+    /** The directory for checkpoints, or null if there is none. */
     private final @Nullable Path directory;
+
+    /** The most shards that a search may use. */
     private final int shards;
 
     /**
@@ -58,7 +67,11 @@ final class SparkCluster implements SearchCluster {
     private final int initialShards;
 
     private final int partitions;
-    /** Remembers if a task has found that the design cannot be tested, even if Spark's retry of the task passes. */
+
+    /**
+     * A task may find that the code under test cannot be tested. Spark retries a failed task, and a retry that passes
+     * would hide that. This listener remembers such a failure, and its {@code check} throws it.
+     */
     private final RefusedTasks refusedTasks = new RefusedTasks();
 
     /** @param directory a private checkpoint directory, deleted on close; or null */
@@ -83,9 +96,11 @@ final class SparkCluster implements SearchCluster {
     }
 
     private static int roundUpToPowerOfTwo(int number) {
+        // For example, 4 gives highestOneBit(7) = 4, and 5 gives highestOneBit(9) = 8.
         return Integer.highestOneBit(2 * number - 1);
     }
 
+    /** Describes the cluster for the user. */
     @Override
     public String words() {
         return "spark " + spark.version() + " at " + spark.master() + ", " + (initialShards < shards ? "up to " : "")
@@ -107,7 +122,7 @@ final class SparkCluster implements SearchCluster {
             refusedTasks.check(spark);
             return result;
         } catch (Exception e) {
-            throw translated(e);
+            throw toIOExceptionOrRethrow(e);
         }
     }
 
@@ -134,7 +149,7 @@ final class SparkCluster implements SearchCluster {
             refusedTasks.check(spark);
             return results;
         } catch (Exception e) {
-            throw translated(e);
+            throw toIOExceptionOrRethrow(e);
         }
     }
 
@@ -143,12 +158,14 @@ final class SparkCluster implements SearchCluster {
         return spark.defaultParallelism();
     }
 
+    /** Sends data to each executor once. Returns a small job that yields the data there. */
     @Override
     public Job<byte[]> share(byte[] data) {
         Broadcast<byte[]> shared = spark.broadcast(data);
         return shared::value;
     }
 
+    /** Opens a channel through which jobs can send a message to this process. The handler gives the reply. */
     @Override
     public Callback callback(UnaryOperator<String> handler) {
         return Callbacks.open(handler);
@@ -195,11 +212,12 @@ final class SparkCluster implements SearchCluster {
     }
 
     /**
-     * Turns the failure of a Spark job into the exception to throw. An exception from pagetwin's own code is unwrapped,
-     * and an exception from Spark is reduced to one line. Callers catch {@code Exception} because Scala does not
-     * declare checked exceptions.
+     * Turns the failure of a Spark job into the exception to throw. Spark wraps what a task throws, so this method
+     * looks through the causes. It returns a {@code ClusterException} as it is, and throws an unchecked exception from
+     * pagetwin's own code directly. A failure of Spark itself is reduced to one line. Callers catch {@code Exception}
+     * because Scala does not declare checked exceptions.
      */
-    private static IOException translated(Exception e) {
+    private static IOException toIOExceptionOrRethrow(Exception e) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof ClusterException known) {
                 return known;

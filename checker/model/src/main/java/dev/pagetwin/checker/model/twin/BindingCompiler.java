@@ -31,10 +31,22 @@ import org.objectweb.asm.Type;
  * long call(Kernel kernel, Op op) {
  *     return kernel.zap.zap(index(((Zap) op).mm()));
  * }
- * boolean rejectsAlike(...) {
- *     // A loop over the operations; the comments in writeRejectsAlike() give it as Java.
+ * boolean rejectsAlike(Kernel kernel, Op[] ops, int index, int end, Machine spec, int[] reasons) {
+ *     for (; index &lt; end; index++) {
+ *         Zap op = (Zap) ops[index];
+ *         Rejection reason = op.guard(spec);
+ *         reasons[index] = ordinal(reason);
+ *         if (reason != null &amp;&amp; !isRejected(call(kernel, op), reason)) {
+ *             return false;
+ *         }
+ *     }
+ *     return true;
  * }
  * </pre>
+ *
+ * <p>{@code call} runs one operation on the kernel. Its helper {@code index} turns an id, such as a process, into the
+ * number that the kernel takes. {@code rejectsAlike} checks that the kernel rejects each operation that the
+ * specification rejects. An operation's {@code guard} returns the reason for a rejection, or null.
  */
 final class BindingCompiler {
     /** The JVM's internal name of the superclass. */
@@ -74,6 +86,7 @@ final class BindingCompiler {
 
     @SuppressWarnings("nullness:argument") // ASM takes null for no signature and no interfaces
     private byte[] classFile() throws ReflectiveOperationException {
+        // Declares, for example, "final class BindingOfZap extends Binding".
         writer.visit(Opcodes.V17, Opcodes.ACC_FINAL, BINDING + "Of" + opClass.getSimpleName(), null, BINDING, null);
         writeConstructor();
         writeCall();
@@ -141,6 +154,7 @@ final class BindingCompiler {
         callKernel(code, op);
         code.visitVarInsn(Opcodes.ALOAD, reason);
         invoke(code, Abstraction.class.getDeclaredMethod("isRejected", long.class, Rejection.class));
+        // IFNE jumps if the result is true, and so goes on to the next operation.
         code.visitJumpInsn(Opcodes.IFNE, loop);
         code.visitInsn(Opcodes.ICONST_0);
         code.visitInsn(Opcodes.IRETURN);

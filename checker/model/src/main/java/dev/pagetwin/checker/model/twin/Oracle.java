@@ -36,7 +36,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ul>
  *
  * <p>A rule has the form "if precondition, then claim", so it passes trivially in a run that never meets the
- * precondition. To expose that, the oracle counts how often each precondition is met.
+ * precondition. To expose that, the oracle counts how often each precondition is met. Each such time is a <em>hit</em>.
+ *
+ * <p>A rule writes its findings to a {@link Checks} object: {@code reached()} is its number of hits, and
+ * {@code broken()} lists its violations. A {@code Machine} is a state, and an {@link Accounting} holds the reference
+ * counts that go with it. Names are returned in the order of {@link Invariants#ALL} or {@link Monitors#ALL}.
  */
 public final class Oracle {
     // The positions in Invariants.ALL of the step invariants and of the state invariants.
@@ -61,13 +65,16 @@ public final class Oracle {
     /** The broken monitors that do not fail a step, but only ask for a human's review. */
     private final Set<String> forReview = new TreeSet<>();
 
-    /** See {@link #monitorsMet()}. */
+    /** The bit mask of the monitors that applied to the events that were judged last; see {@link #monitorsMet()}. */
     private int monitorsMet;
 
     /** Computes the correct reference counts of a state. Created on first use. */
     private @Nullable ReferenceCounts referenceCounts;
 
-    /** How often contpte blocks were folded, unfolded or otherwise changed. */
+    /**
+     * For coverage reports: how often each kind of change to a contpte block, a group of PTEs that share a TLB entry,
+     * has occurred.
+     */
     private final Map<BlockChange, Long> blockChanges = new EnumMap<>(BlockChange.class);
 
     /** The last state checked. Many steps change nothing, so this and the next three fields cache its verdict. */
@@ -94,15 +101,16 @@ public final class Oracle {
         return judge(m, counts.accounting());
     }
 
-    /** The names of the violated invariants, in catalogue order. */
+    /** The names of the violated invariants. */
     public List<String> judge(Machine m, Accounting accounting) {
         if (m == lastState && Objects.equals(accounting, lastAccounting)) {
+            // The verdict is cached. Count the hits as if the rules had run again.
             for (int i = 0; i < invariantHits.length; i++) {
                 invariantHits[i] += lastHits[i];
             }
             return new ArrayList<>(lastBroken);
         }
-        List<String> broken = judgeStateRules(m, accounting, /* countsHolders= */ true);
+        List<String> broken = judgeStateRules(m, accounting, /* includesSlowRules= */ true);
         lastState = m;
         lastAccounting = accounting;
         lastBroken = List.copyOf(broken);
@@ -115,23 +123,23 @@ public final class Oracle {
      * known to equal the specification's.
      */
     List<String> judgeWithoutCounting(Machine m, Accounting accounting) {
+        // This overwrites lastHits with the hits of fewer rules, so the cache becomes invalid.
         lastState = null;
-        return judgeStateRules(m, accounting, /* countsHolders= */ false);
+        return judgeStateRules(m, accounting, /* includesSlowRules= */ false);
     }
 
     /**
-     * Evaluates the state invariants. The invariants that count the holders of each page run only if
-     * {@code countsHolders} is set.
+     * Evaluates the state invariants. The slow invariants, which count the holders of each page, run only if
+     * {@code includesSlowRules} is set.
      */
-    private List<String> judgeStateRules(Machine m, Accounting accounting, boolean countsHolders) {
+    private List<String> judgeStateRules(Machine m, Accounting accounting, boolean includesSlowRules) {
         List<String> broken = new ArrayList<>();
         for (int rule = 0; rule < STATE_RULES.length; rule++) {
             int i = STATE_RULE_INDICES[rule];
             Checks checks = new Checks();
-            if (countsHolders || !needsHolderCounts(Invariants.ALL.get(i))) {
+            if (includesSlowRules || !needsHolderCounts(Invariants.ALL.get(i))) {
                 STATE_RULES[rule].judge(m, accounting, checks);
             }
-            // reached() is how often the precondition was met.
             lastHits[i] = checks.reached();
             invariantHits[i] += lastHits[i];
             if (!checks.broken().isEmpty()) {
@@ -146,7 +154,7 @@ public final class Oracle {
         return invariant.attributes().contains(Invariant.Attribute.COUNTS_HOLDERS);
     }
 
-    /** The names of the invariants of steps that a step violates, in catalogue order. */
+    /** The names of the invariants of steps that a step violates. */
     public List<String> judge(TakenStep step) {
         return judge(step, invariant -> {});
     }
@@ -181,7 +189,7 @@ public final class Oracle {
         return broken;
     }
 
-    /** The names of the monitors that a step's hardware events violate, in catalogue order. */
+    /** The names of the monitors that a step's hardware events violate. */
     public List<String> judge(Machine before, List<HardwareEvent> events) {
         List<String> broken = new ArrayList<>();
         monitorsMet = 0;
@@ -214,6 +222,7 @@ public final class Oracle {
             monitor.rule().judge(context, events, checks);
             if (!checks.broken().isEmpty()) {
                 forReview.add(monitor.name());
+                // These monitors have the bits after the bits of the ordinary monitors.
                 int bit = Monitors.ALL.size() + i;
                 monitorsMet |= 1 << bit;
             }

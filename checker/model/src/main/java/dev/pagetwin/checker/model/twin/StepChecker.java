@@ -40,6 +40,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link Compare} selects how strict the comparison is: with {@code STATE} any difference fails, and with
  * {@code REFINEMENT} only a broken promise or property does. {@code PROGRESS} also checks that all calls can still
  * finish, and {@code RESULTS} compares only what the steps return.
+ *
+ * <p>The <em>design</em> is the scheme for managing memory tags that is under test. The specification leaves it some
+ * <em>legal choices</em>, such as when to restore a page's tags. An {@link Allowed} is the specification's result and
+ * state for a step, picked to fit what the implementation did where several outcomes are legal. A failed step has a
+ * {@link Divergence}, which lists the differences and the names of the broken rules.
  */
 public final class StepChecker {
     private final Implementation impl;
@@ -65,7 +70,8 @@ public final class StepChecker {
             JudgedStep judged = compare == Compare.STATE
                     ? stepStrictly(op, before, number)
                     : judge(op, before, impl.run(op), number);
-            return compare == Compare.PROGRESS && judged.divergence() == null ? checkProgress(judged, number) : judged;
+            boolean hasPassed = judged.divergence() == null;
+            return compare == Compare.PROGRESS && hasPassed ? checkProgress(judged, number) : judged;
         } catch (Throwable e) {
             return crashed(op.apply(before), e, number);
         }
@@ -78,17 +84,19 @@ public final class StepChecker {
     JudgedStep judge(Op op, Machine before, Result answer, int number) {
         Allowed allowed = Allowed.of(op, before, answer, impl, compare);
         if (allowed.lostDirtyBit()) {
+            // Another CPU has stored to a page during the step, but the page is clean. Let a monitor report that.
             impl.addLostDirtyBit();
         }
-        return judge(op, before, allowed, answer, impl.events(), number);
+        return judgeAgainst(op, before, allowed, answer, impl.events(), number);
     }
 
     /** Judges the current state alone, as if a step had just succeeded without changing anything. */
     JudgedStep judgeState(Machine spec, int number) {
         Outcome unchanged = new Outcome(Result.OK, spec);
         try {
+            // Reading the state runs the design's code, so reset the budget that detects an endless loop.
             HangDetector.begin(impl.kernel().geometry());
-            return judge(/* op= */ null, spec, Allowed.exactly(unchanged), Result.OK, /* events= */ List.of(), number);
+            return judgeAgainst(/* op= */ null, spec, Allowed.exactly(unchanged), Result.OK, /* events= */ List.of(), number);
         } catch (Throwable e) {
             return crashed(unchanged, e, number);
         }
@@ -100,14 +108,15 @@ public final class StepChecker {
      * @param op the step, or null to judge a state alone
      * @param answer the implementation's result
      */
-    private JudgedStep judge(
+    private JudgedStep judgeAgainst(
             @Nullable Op op, Machine before, Allowed allowed, Result answer, List<HardwareEvent> events, int number) {
         Machine spec = allowed.machine();
         if (compare == Compare.RESULTS && answer.equals(allowed.result())) {
             return JudgedStep.passed(answer, spec, /* differs= */ false);
         }
 
-        // refines() means that the design may make other legal choices than the specification.
+        // refines() means that the design may make its own legal choices. Its tags are then read as they really are.
+        // Otherwise they are read with the differences that no program can see left out.
         Observed after = compare.refines() ? impl.observeActualTags(spec) : impl.observe(spec);
 
         List<String> broken = brokenInvariants(spec, after);
@@ -138,6 +147,7 @@ public final class StepChecker {
         impl.kernel().checkRep();
         // The step has passed. Note whether the design has made another choice than the specification.
         boolean differs = allowed.byChoice() || !after.machine().equals(spec);
+        // The next step starts from the observed state. adopted() adds the extra dirty bits that hardware may set.
         return JudgedStep.passed(answer, impl.adopted(after.machine()), differs);
     }
 
@@ -158,6 +168,7 @@ public final class StepChecker {
      * specification only by its legal choices.
      */
     private static List<String> brokenPromise(Allowed allowed, Result answer, Observed after) {
+        // With the right result, the state shows which promise is broken, if any. A wrong result shows that by itself.
         DesignPromise promise = answer.equals(allowed.result())
                 ? Refinement.brokenBy(allowed.machine(), after.machine())
                 : Refinement.brokenBy(answer);
@@ -185,6 +196,7 @@ public final class StepChecker {
      */
     private JudgedStep stepStrictly(Op op, Machine before, int number) {
         List<Difference> changes = new ArrayList<>();
+        // Compare the states before the step runs. A difference has arisen between the steps, and is labelled so.
         for (Difference change : impl.differences(before, impl.observe(before))) {
             changes.add(new Difference(change.place().below("between steps"), change.spec(), change.impl()));
         }
@@ -234,6 +246,8 @@ public final class StepChecker {
                 return violation.promise().property();
             }
         }
+        // A RepError means that the data structures of core mm are corrupt. Any other exception breaks the promise that
+        // each hook returns.
         return (thrown instanceof RepError ? DesignPromise.CORE_MM : DesignPromise.RETURNS).property();
     }
 }

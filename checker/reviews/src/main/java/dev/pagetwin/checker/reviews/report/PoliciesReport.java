@@ -25,17 +25,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * each workload. The text has an introduction, one table for each workload with a row for each policy, a legend and a
  * summary line. {@link PolicyMeasurement} explains the figures. A run <em>holds</em> if the implementation has matched
  * the specification throughout; the figures of other runs are not shown.
+ *
+ * <p>With <em>dynamic tag storage</em>, the memory for MTE tags may hold data pages while no tags need it. A
+ * <em>policy</em> decides which frame each new page gets, and a <em>workload</em> is a simulated mix of programs.
+ * {@link #COLUMN_LEGEND} defines the columns of the tables, such as idle, kept and looked.
  */
 public record PoliciesReport(PolicyComparison comparison) {
     /** The overall result, ignoring policies that are expected to violate the specification. */
     public Verdict verdict() {
         boolean interrupted = !comparison.complete();
         boolean foundBug = !comparison.holds();
+        // These runs are simulations. They have no search that could be incomplete.
         return ReviewReport.verdict(interrupted, new Reviewed(foundBug, /* complete= */ true));
     }
 
     /** Describes the machine and the programs. */
     public List<String> introduction() {
+        // Wrap.words() breaks a text into lines. Its first argument is the indentation.
         return Wrap.words("", modelDescription());
     }
 
@@ -45,6 +51,7 @@ public record PoliciesReport(PolicyComparison comparison) {
         Wrap.words("", workload.text() + ": " + workload.description())
                 .forEach(line -> lines.add(colours.strong(line)));
         lines.addAll(table(workload).lines(colours));
+        // The table leaves out the runs that do not hold, so say below it why each has failed.
         comparison.rows(workload).stream()
                 .filter(row -> !row.holds())
                 .forEach(row -> lines.addAll(Wrap.words("", row.policy() + ": " + verdictText(row))));
@@ -161,7 +168,8 @@ public record PoliciesReport(PolicyComparison comparison) {
                 comparison.rows().stream().map(RowJson::of).toList());
     }
 
-    // ---- The JSON document. The names of the components are its keys.
+    // ---- The JSON document. The names of the components are its keys. @Json.Inline puts the entries of a component
+    // directly into the enclosing object.
 
     private record Document(
             String command,
@@ -201,6 +209,11 @@ public record PoliciesReport(PolicyComparison comparison) {
         }
     }
 
+    /**
+     * The figures of {@link #COLUMN_LEGEND}. In addition, {@code data} is the share of tag storage that holds data, and
+     * {@code tagged} counts the pages that became tagged. {@code moved} is a total here. "Asked" counts allocations,
+     * and "refused" counts the allocations that failed.
+     */
     private record MetricsJson(
             double idle,
             double kept,
