@@ -30,7 +30,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ul>
  *
  * <p>A worker holds VMs only during a job. Variables named {@code ours} belong to the kernel under test, and those
- * named {@code theirs} to the base.
+ * named {@code theirs} to the <em>base</em>, the kernel without the patch. An {@link Outcome} is the judged run of one
+ * program. A {@link Finding} is a failure together with the program that shows it.
  */
 public final class Worker implements Stop {
     private final Kernels kernels;
@@ -45,7 +46,9 @@ public final class Worker implements Stop {
     /** The cache of {@link #latency}. */
     private final Map<Integer, Integer> latencyByCpuCount = new HashMap<>();
     private JobResult result = JobResult.empty();
+    /** The current job's view of the kernel under test. */
     private Subject tested;
+    /** The current job's view of the base. Null if the search has no base. */
     private @Nullable Subject base;
 
     public Worker(Kernels kernels, Stop stop) {
@@ -54,6 +57,7 @@ public final class Worker implements Stop {
         this.stop = stop;
         this.testedRunner = new Runner(kernels.tested());
         this.baseRunner = unpatched == null ? null : new Runner(unpatched);
+        // This is a placeholder, which run() replaces for each job.
         this.tested = new Subject(testedRunner, unused -> {});
     }
 
@@ -66,12 +70,14 @@ public final class Worker implements Stop {
      */
     public JobResult run(Job job) {
         result = JobResult.empty();
+        // Closing a runner releases its VMs. The runner itself can be used again.
         try (Runner ours = testedRunner;
                 @Nullable Runner theirs = baseRunner) {
             // The runner outlives the job, so forget what it has collected for the previous job.
             ours.coverage().clear();
             ours.forReview().clear();
             ours.errorsBetweenPrograms().clear();
+            // After each run, count the checks that were made, and record which way the changed branches went.
             tested = new Subject(ours, outcome -> {
                 result.statistics().addChecks(outcome);
                 result.branches().addAll(outcome.trace().branches());
@@ -83,6 +89,7 @@ public final class Worker implements Stop {
             result.coverage().or(ours.coverage());
             // Count the rules that did not fail the program, but that ask for a review by a person.
             ours.forReview().forEach(rule -> result.statistics().add(CounterGroup.REVIEW, rule, 1));
+            // Count the errors that the executor, the test program in the guest, has had between two programs.
             ours.errorsBetweenPrograms().forEach(error -> count(CounterGroup.EXECUTOR_ERROR, error.toString(), 1));
             count(Counter.STEPS, SearchBudget.JOB_OVERHEAD + steps());
         } catch (GuestException e) {
@@ -122,12 +129,18 @@ public final class Worker implements Stop {
         return result;
     }
 
-    /** Times a call on the kernel under test, and reports any failure. See {@link Subject#profile}. */
+    /**
+     * Times a call that follows the program {@code path} on the kernel under test, and reports any failure. Returns
+     * null if the path or the call does not run to its end.
+     */
     public @Nullable Profile profile(Program path, Call call) {
         return tested.profile(path, call, outcome -> report(/* earlier= */ List.of(), outcome, /* theirs= */ null));
     }
 
-    /** The {@link Subject#latency} of the kernel under test, measured once for each number of CPUs. */
+    /**
+     * Returns how many instructions later than requested the interrupt of a race arrives on the kernel under test. It
+     * is measured once for each number of CPUs; see {@link Subject#latency}.
+     */
     public int latency(int cpus) {
         Call setup = Call.of(CallType.SETUP).with(Arg.SWAP, kernels.features().anySwapDevice());
         return latencyByCpuCount.computeIfAbsent(cpus, unused -> tested.latency(Race.onCpus(setup, cpus)));
@@ -143,6 +156,7 @@ public final class Worker implements Stop {
         return tested.steps() + (base == null ? 0 : base.steps());
     }
 
+    /** Whether the search is to stop. */
     @Override
     public boolean requested() {
         return stop.requested();
@@ -152,6 +166,7 @@ public final class Worker implements Stop {
         result.statistics().add(counter, count);
     }
 
+    /** Adds to one counter of a group. {@code member} is the name of that counter. */
     public void count(CounterGroup group, String member, long count) {
         result.statistics().add(group, member, count);
     }
@@ -163,10 +178,10 @@ public final class Worker implements Stop {
      * @param theirs the outcome on the base, or null if the program did not run there
      */
     public void report(List<Program> earlier, Outcome ours, @Nullable Outcome theirs) {
-        Failure ofBase = theirs == null ? null : theirs.failure();
-        if (ours.failure() != null || ofBase != null) {
-            Finding finding = theirs == null || ofBase == null ? null : new Finding(theirs.program(), ofBase);
-            result.failures().add(new JobResult.Failed(List.copyOf(earlier), ours.program(), ours.failures(), finding));
+        Failure baseFailure = theirs == null ? null : theirs.failure();
+        if (ours.failure() != null || baseFailure != null) {
+            Finding findingOnBase = theirs == null || baseFailure == null ? null : new Finding(theirs.program(), baseFailure);
+            result.failures().add(new JobResult.Failed(List.copyOf(earlier), ours.program(), ours.failures(), findingOnBase));
         }
     }
 
@@ -178,8 +193,8 @@ public final class Worker implements Stop {
     }
 
     /**
-     * Runs a whole program on the base too, and reports any regression. Does nothing if the outcome cannot be a
-     * regression.
+     * Runs an outcome's program on the base too, and reports any <em>regression</em>: a call that works only on the
+     * base. Does nothing if there is no base, or if the outcome shows that no regression is possible.
      */
     public void compare(Outcome ours) {
         Subject theirs = base;

@@ -30,10 +30,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Builds the kernels of a {@link LinuxTarget}, and hands them to a {@link LinuxRun}. It reads and applies the patch
  * series, compiles the user's test programs, and builds the kernel with and without the series.
  *
- * <p>The kernels and their guests are kept until {@link #close}, so that {@code run --watch} can run tests again
- * quickly. Once the series has been built, later changes of the tree are ignored.
+ * <p>A {@link KernelSummary} collects the lines of the report. An {@link Overlay} is one version of the tree. The
+ * <em>model</em> is the Java model of Linux's memory management, on which changed C files can be tested without a
+ * build.
+ *
+ * <p>The kernels and their guests (virtual machines) are kept until {@link #close}, so that {@code run --watch} can run
+ * tests again quickly. Once the series has been built, later changes of the tree are ignored.
  */
 final class OpenSeries implements OpenKernel {
+    /** The message for a PASS, in a report that has failures and so cannot pass. */
+    private static final String NO_PASS_MESSAGE = "";
+
     private final LinuxTarget target;
     private final Guests guests = new Guests();
     /** The notes of the build, which each report repeats. */
@@ -50,12 +57,14 @@ final class OpenSeries implements OpenKernel {
     }
 
     /**
+     * Runs the user's tests on the patched kernel, and nothing else.
+     *
      * @throws BadInput if the series cannot be read or built, or {@code --no-functional-change} has no patch
      * @throws Unsupported if setup is interrupted
      */
     @Override
     public RunResult run(UserTests tests, RunContext context) {
-        return run(tests, context, (run, compiled) -> run.run(compiled).brief());
+        return run(tests, context, (linuxRun, compiledTests) -> linuxRun.run(compiledTests).brief());
     }
 
     /**
@@ -68,8 +77,8 @@ final class OpenSeries implements OpenKernel {
             BuiltSeries built = kernels;
             Series series = built == null ? readSeries() : built.series();
             describeSeries(series, summary);
-            UserTests tests = userTests.compile(programBuilder(series.patched(), context), series.changes(), List.of());
-            return command.apply(start(series, /* modelFailures= */ List.of(), context, summary), tests);
+            UserTests tests = userTests.compile(programBuilder(series.patched(), context), series.changes(), /* selftests= */ List.of());
+            return command.apply(prepareRun(series, /* modelFailures= */ List.of(), context, summary), tests);
         } catch (SetupException e) {
             throw asCommandError(e, context);
         } finally {
@@ -106,29 +115,32 @@ final class OpenSeries implements OpenKernel {
             List<TestResult> modelFailures,
             RunContext context,
             KernelSummary summary) {
+        // Keep the model's results that make the verdict a FAIL.
         List<TestResult> failures =
                 modelFailures.stream().filter(context::fails).toList();
         if (!failures.isEmpty() && target.request().failFast()) {
             summary.line(Topic.KERNEL, "not built, because of --fail-fast");
-            return summary.report(modelFailures, context, "");
+            return summary.report(modelFailures, context, NO_PASS_MESSAGE);
         }
+        // Tell the user about these failures now, since the build takes long.
         failures.forEach(failure -> context.progress().decided(earlyVerdict(failure)));
         UserTests tests;
         LinuxRun run;
         try {
+            // Compile the selftests that the series changes. "compile" builds one program for one version of the tree.
             BiFunction<Overlay, UserProgram, byte[]> compile =
                     (version, program) -> programBuilder(version, context).build(program);
             List<CompiledProgram> selftests =
                     Selftests.of(target.request().tree(), series, userTests.programs(), compile, summary);
             tests = userTests.compile(programBuilder(series.patched(), context), series.changes(), selftests);
-            run = start(series, modelFailures, context, summary);
+            run = prepareRun(series, modelFailures, context, summary);
         } catch (SetupException | Unsupported e) {
             if (failures.isEmpty()) {
                 throw e;
             }
             // The build was interrupted, or this host cannot do it. The failures on the model are reported anyway.
             String.valueOf(e.getMessage()).lines().forEach(line -> summary.line(Topic.KERNEL, "not built: " + line));
-            return summary.report(modelFailures, context, "");
+            return summary.report(modelFailures, context, NO_PASS_MESSAGE);
         }
         return run.check(tests);
     }
@@ -141,7 +153,7 @@ final class OpenSeries implements OpenKernel {
     }
 
     /** Returns a {@link LinuxRun} on the kernels. They are built first, unless an earlier command has built them. */
-    private LinuxRun start(Series series, List<TestResult> modelFailures, RunContext context, KernelSummary summary) {
+    private LinuxRun prepareRun(Series series, List<TestResult> modelFailures, RunContext context, KernelSummary summary) {
         BuiltSeries built = kernels;
         if (built == null) {
             built = build(series, context);
@@ -157,6 +169,7 @@ final class OpenSeries implements OpenKernel {
                 : new BadInput(String.valueOf(e.getMessage()));
     }
 
+    /** Checks that the host is suitable, and reads the patches. They may come from standard input. */
     private Series readSeries() {
         target.setup().checkHost();
         LinuxTarget.Request request = target.request();
@@ -180,6 +193,7 @@ final class OpenSeries implements OpenKernel {
         return new ProgramBuilder(target.setup(), target.request().tree(), version, context.progress());
     }
 
+    /** Builds the kernels, and stores them in {@link #kernels}. The builder is closed only if the build fails. */
     private BuiltSeries build(Series series, RunContext context) {
         KernelBuilder builder = target.builder(context);
         buildNotes = new KernelSummary();

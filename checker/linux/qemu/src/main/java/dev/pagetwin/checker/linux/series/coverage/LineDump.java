@@ -33,8 +33,12 @@ import java.util.TreeSet;
  * mm.h         -   0xffff800080201040          a sequence of rows ends
  * </pre>
  *
- * <p>Each sequence starts in the unit's first file, without a heading. Rows have only a base name, so such rows are
- * collected until the unit ends, and their path is then guessed.
+ * <p>A row maps a line number to an address. It has only the base name of its file, and the full path comes from the
+ * last heading. But the first rows of each sequence have no heading. These rows are collected until the compilation
+ * unit ends, and their path is then guessed from their base name.
+ *
+ * <p>A parsed row is stored as one {@code long}, into which {@link LineTable#row} packs the line number and the
+ * address.
  */
 final class LineDump {
     private static final Duration TIME_LIMIT = Duration.ofMinutes(10);
@@ -54,7 +58,7 @@ final class LineDump {
 
     /** The result: the rows of each file, by path. */
     private final Map<String, List<Long>> files = new HashMap<>();
-    /** A cache of the path in each heading. */
+    /** A cache from the text of a heading to its path. */
     private final Map<String, String> paths = new HashMap<>();
     /** The paths of the headings in the current unit. */
     private final Set<String> headings = new HashSet<>();
@@ -65,12 +69,12 @@ final class LineDump {
     /** The addresses at which statements start; collected only if {@link #needsInlinedCalls}. */
     private final SortedSet<Long> statements = new TreeSet<>();
 
-    /** The base name in {@link #rowsWithoutHeading}, with a leading slash. */
+    /** The base name that the {@link #rowsWithoutHeading} give, with a leading slash, such as {@code /rmap.c}. */
     private String nameWithoutHeading = "";
     /** The path of the current compilation unit. */
     private String unit = "";
 
-    /** The list that takes the next row. */
+    /** The list that takes the next row: the rows of the last heading's file, or {@link #rowsWithoutHeading}. */
     private List<Long> rows = rowsWithoutHeading;
 
     private LineDump(Build build, boolean needsInlinedCalls) {
@@ -98,7 +102,7 @@ final class LineDump {
                     build.vmlinux().toString()));
             new Subprocess(command).run(build.directory(), TIME_LIMIT).orThrow(tools.prefix() + "readelf: ");
             try (BufferedReader reader = Files.newBufferedReader(text, ISO_8859_1)) {
-                reader.lines().forEach(dump::accept);
+                reader.lines().forEach(dump::parseLine);
             }
         } finally {
             Files.delete(text);
@@ -106,7 +110,7 @@ final class LineDump {
         dump.endUnit();
         // Add the rows that clang omits. With gcc, no statements were collected, and this adds nothing.
         new Stacks(build, tools).inlinedCalls(dump.statements).forEach(dump::addRows);
-        // An absolute path is outside the tree.
+        // Drop the files without rows, and the files outside the tree, whose paths are still absolute.
         dump.files
                 .entrySet()
                 .removeIf(
@@ -122,7 +126,7 @@ final class LineDump {
     }
 
     /** Parses one line of the output. */
-    private void accept(String line) {
+    private void parseLine(String line) {
         if (line.startsWith(UNIT_HEADING)) {
             endUnit();
             unit = path(line.substring(UNIT_HEADING.length()));
@@ -141,19 +145,22 @@ final class LineDump {
      * discarded has no kernel address.
      */
     private void parseRow(String line) {
-        // A kernel has two million rows. Searching from the end is faster, as it skips the padding of the columns.
+        // Find the address if this row starts a statement, or else take -1. A kernel has two million rows, and
+        // searching from the end is faster, as it skips the padding of the columns.
         int addressColumn = line.endsWith(STATEMENT_MARK) ? line.lastIndexOf(KERNEL_ADDRESS) : -1;
         if (addressColumn < 0 && line.contains(END_OF_SEQUENCE)) {
+            // The sequence ends, and the next sequence starts without a heading.
             rows = rowsWithoutHeading;
         } else if (addressColumn > 0) {
+            // The row is "NAME NUMBER 0xADDRESS x".
             String nameAndNumber = line.substring(0, addressColumn).stripTrailing();
             int number = Integer.parseInt(nameAndNumber.substring(nameAndNumber.lastIndexOf(' ') + 1));
             int digitsStart = addressColumn + " 0x".length();
             int digitsEnd = line.indexOf(' ', addressColumn + 1);
-            long start = Long.parseUnsignedLong(line, digitsStart, digitsEnd, 16);
-            rows.add(LineTable.row(number, start));
+            long address = Long.parseUnsignedLong(line, digitsStart, digitsEnd, 16);
+            rows.add(LineTable.row(number, address));
             if (needsInlinedCalls) {
-                statements.add(start);
+                statements.add(address);
             }
             if (rows == rowsWithoutHeading) {
                 nameWithoutHeading = "/" + line.substring(0, line.indexOf(' '));
@@ -194,6 +201,7 @@ final class LineDump {
 
     /** Returns the path in a heading, decoded as UTF-8 and relative to the tree. */
     private String path(String heading) {
+        // The output was read as ISO-8859-1, so encoding it again gives back the original bytes.
         byte[] pathBytes = heading.substring(0, heading.lastIndexOf(':')).getBytes(ISO_8859_1);
         return build.relative(new String(pathBytes, UTF_8));
     }
