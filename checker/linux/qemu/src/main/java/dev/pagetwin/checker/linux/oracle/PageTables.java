@@ -29,7 +29,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ul>
  *
  * <p>A <i>descriptor</i> is Arm's term for the 64-bit value of an entry. A <i>page</i> of a program is a base page or,
- * with hugetlb, a huge page that spans many descriptors.
+ * with hugetlb, a huge page that spans many descriptors. A <i>contpte block</i> is an aligned run of PTEs with the
+ * contiguous bit, which a TLB may cache as one entry. <i>Tags</i> are MTE memory tags. A <i>step</i> is one call, or
+ * calls that race. In an <i>unchecked</i> program, the specification does not know the VMAs.
  *
  * @param descriptors one for each base page under test
  * @param memory the VMAs that the specification expects
@@ -37,7 +39,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param pageSize in bytes
  */
 public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize) {
-    /** The low bits of a valid page descriptor. */
+    /** Bits 0 and 1, which are both set in a valid PTE. */
     private static final long VALID_PAGE = 3;
 
     /** The contiguous bit, {@code PTE_CONT}. */
@@ -47,7 +49,8 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     public static final List<String> CHECKED = checkedNames();
 
     /**
-     * The state of the PTE that a read finds, with the invariants that a read of its data and of its tags then tests.
+     * The state of a PTE before a read. Each state names two invariants of the specification: the first is broken if
+     * the read returns wrong data, and the second if it returns wrong tags.
      */
     private enum PteState {
         PRIVATE_PTE("was mapped", "ProgramReadsItsData", "ProgramReadsItsTags"),
@@ -99,6 +102,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     /**
      * Checks each PTE against its VMA, each contpte block and each hugetlb page. Returns the first failure, or null.
      *
+     * @param call the number of the call to which a failure is attributed
      * @param onChecked gets the name of each rule that was checked, for statistics
      */
     @Nullable
@@ -117,13 +121,14 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     /** Checks the descriptors before index {@code end}: each against its VMA, and each contpte block once. */
     private @Nullable Failure checkPtes(int end, int call, Consumer<String> onChecked) {
         int blockSize = Capabilities.blockPages(pageSize);
-        // The setup can place the program's first pages below a page table boundary. Contpte blocks are aligned to that
-        // boundary, and not to the first page.
+        // The index of a descriptor that is aligned to a contpte block. The program's pages need not start at an
+        // aligned address: the setting BELOW says how many of them lie below a page table boundary.
         int tableBoundary = memory.setup().get(Arg.BELOW) << hugetlbOrder();
         // The end of the last contpte block that was checked.
         int blockEnd = 0;
         for (int i = 0; i < end; i++) {
             int page = i >> hugetlbOrder();
+            // leaf() decodes a descriptor, and returns null if it is invalid.
             Descriptor pte = MmuTrace.leaf(descriptors[i], pageSize);
             // A PTE that gives user space no access fits any VMA.
             String conflict = pte == null || !pte.user() ? null : conflictWithVma(pte, memory.vma(mm, page));
@@ -150,6 +155,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         int descriptorsPerPage = 1 << hugetlbOrder();
         for (int page = 0; page < pages; page++) {
             int first = page * descriptorsPerPage;
+            // The first descriptor of the huge page decides whether the rule applies to that page.
             if (HugetlbRule.applies(descriptors[first])) {
                 onChecked.accept(HugetlbRule.TITLE);
                 if (!HugetlbRule.holds(descriptors, first, descriptorsPerPage)) {
@@ -174,7 +180,8 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
 
     /**
      * Checks the contpte block with the descriptors from {@code first} up to {@code end}. {@code first} is negative if
-     * the block starts before the pages under test.
+     * the block starts before the pages under test, and the entries before these pages count as invalid. Returns the
+     * first rule that the block breaks, or null.
      */
     private @Nullable ContpteRule firstBrokenRule(int first, int end, Consumer<String> onChecked) {
         List<@Nullable Descriptor> block = new ArrayList<>();
@@ -216,7 +223,8 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     }
 
     /**
-     * Whether a read of tags gets real tags. A process gets them only from an MTE mapping, and a KVM guest always does.
+     * Whether a read of tags gets real tags. A process gets real tags only from a mapping with MTE. Some calls make the
+     * read from inside a KVM guest, which always gets real tags.
      */
     private boolean seesTags(Call read, int page) {
         return read.type().byGuest() || memory.vma(mm, read.va() + page).has(Vma.Flag.MTE);
@@ -239,9 +247,9 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     }
 
     /**
-     * Returns the state of the PTE for a page of a call, counted from its first page. Returns null if these tables do
-     * not tell. That is so if the call is made by another process, if it races with other calls, or if the page is not
-     * readable.
+     * Returns the state of the PTE for one page of the next call. {@code page} counts from the call's first page.
+     * Returns null if these tables do not tell. That is so if the call is made by another process, if it races with
+     * other calls, or if the page is not readable.
      */
     private @Nullable PteState stateOf(Call next, int page) {
         int va = next.va() + page;
@@ -262,7 +270,8 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
             }
             return vma.shared() ? PteState.SHARED_PTE : PteState.PRIVATE_PTE;
         }
-        // An invalid PTE that is not 0 is a swap entry or the like. A file may have the page without any PTE.
+        // The page has contents elsewhere in two cases: the invalid PTE is not 0, and so is a swap entry or the like;
+        // or the VMA maps a file, which may hold the page although the PTE is empty.
         return descriptor != 0 || vma.fileBacked() ? PteState.NOT_PRESENT : PteState.EMPTY;
     }
 }

@@ -20,17 +20,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Finds regressions: things that work on the base, which is the kernel without the patch, and no longer work on the
- * patched kernel. The specification allows many results, so this oracle compares the runs of one program on both
- * kernels. A regression is one of these:
+ * patched kernel. The specification allows many results, so checking one kernel alone cannot find these. This class
+ * therefore compares the runs of one program on both kernels. A regression is one of these:
  *
  * <ul>
  *   <li>a call has a result or reads a value that {@link Compatibility} rejects, given what the base did;
  *   <li>the program completes on the base, and ends early with the patch;
- *   <li>the base keeps the {@link PagingRules}, and the patched kernel breaks one of them.
+ *   <li>the base keeps the {@link PagingRules}, and the patched kernel breaks one of them. These rules say that a full
+ *       reclaim evicts every page, and that a page in a locked VMA is mlocked.
  * </ul>
  *
  * <p>A run <i>ends early</i> if it is abandoned, which means that it neither passes nor fails. The kernel may have
- * refused the setup, for example.
+ * refused the setup (the program's settings), for example. The <i>executor</i> is pagetwin's program in the guest,
+ * which makes the calls. <i>Tags</i> are MTE memory tags, with one tag for each 16-byte <i>granule</i>.
  *
  * <p>A run on the base costs time, so callers first ask {@link #possible}, and only then {@link #between}.
  */
@@ -45,6 +47,7 @@ public final class Regression {
      */
     public static boolean possible(Outcome outcome, int first) {
         Program program = outcome.program();
+        // Calls can be compared only up to the first failure, race or injected fault.
         int last = Math.min(callsBeforeFailure(outcome), Compatibility.comparableCalls(program));
         for (int number = first; number <= last; number++) {
             Trace.Completion completion = outcome.trace().completion(number);
@@ -63,11 +66,13 @@ public final class Regression {
      * a call to fail, but it is a regression if the same call succeeds on the base.
      */
     private static boolean needsComparison(Program program, Call call, Observation seen) {
+        // Arg.ERROR marks a call that is meant to fail.
         boolean unexpectedError = seen.result() < 0 && !call.has(Arg.ERROR);
         // In an "unchecked" program, the specification does not judge what an access reads.
         boolean uncheckedAccess =
                 program.setup().has(Arg.UNCHECKED) && call.type().access();
         boolean shortRead = Compatibility.readsPagemap(call) && seen.result() < call.len();
+        // If a call passes an address with a tag, only the base tells whether the kernel should refuse it.
         return unexpectedError || shortRead || uncheckedAccess || call.tagsAddress();
     }
 
@@ -92,6 +97,7 @@ public final class Regression {
         boolean lacksHugePages = program.setup().has(Arg.HUGETLB)
                 && setup != null
                 && Errno.text(setup.seen().result()).equals("ENOMEM");
+        // Some types of call pick pages that vary from boot to boot.
         boolean hasIncomparableCall = startedCalls.stream()
                 .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.NOT_COMPARED));
         boolean endsInComparablePart = startedCalls.size() <= Compatibility.comparableCalls(program);
@@ -149,7 +155,11 @@ public final class Regression {
         return failure(title, violation.call() + 1, violation.getMessage(), mismatch);
     }
 
-    /** Whether the base's own value is garbage. In the mismatch of a comparison, the allowed value is the base's. */
+    /**
+     * Whether the base's own value is garbage. pagetwin fills free pages with {@code STALE_DATA} and {@code STALE_TAG},
+     * so these values reveal uninitialised memory. In a mismatch between two kernels, {@code found()} is the patched
+     * kernel's value, and the only allowed value is the base's.
+     */
     private static boolean baseReadsStaleMemory(Violation.Mismatch mismatch) {
         long onBase = mismatch.allowed().get(0);
         return switch (mismatch.kind()) {
@@ -177,14 +187,15 @@ public final class Regression {
                     case SIGBUS -> "spurious SIGBUS";
                     case SIGSEGV, TAG_CHECK -> "spurious SIGSEGV";
                     case ERROR -> "failed access";
+                    // The base has faulted and the patched kernel has not: it has read a page lost to a memory failure.
                     case NONE -> "read of a poisoned page";
                 };
         };
     }
 
     /**
-     * Whether a run shows a known regression again: the same wrong value, or the same early end. This needs no run on
-     * the base.
+     * Whether a run shows a regression that was found earlier: the same wrong value, or the same early end. This needs
+     * no run on the base.
      */
     public static boolean shownBy(Outcome outcome, Failure regression) {
         if (isEarlyEnd(regression)) {
@@ -206,6 +217,7 @@ public final class Regression {
             return access.fault().ordinal() == mismatch.found();
         }
         Field field = mismatch.kind() == Violation.Kind.WRONG_TAGS ? Field.TAG : Field.DATA;
+        // The run must have read the same wrong data or tag from the same granule.
         return access.fault() == Fault.NONE && access.content().get(field, mismatch.granule()) == mismatch.found();
     }
 
@@ -246,7 +258,8 @@ public final class Regression {
         Content content = Content.ZERO;
         for (Field field : Field.values()) {
             if (access.fault() == Fault.NONE && call.type().reads(field)) {
-                // A call reads either the one granule that it names, or the whole page.
+                // A call reads either the one granule that it names, or the whole page from granule 0 on. Copy these
+                // granules into the otherwise empty content.
                 int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
                 content = content.with(
                         field,

@@ -36,10 +36,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * series after which the tree does not compile. The record also maps changed lines to instructions, and configures the
  * QEMU guest for each kernel.
  *
- * @param builder builds the versions between the two, for bisection
+ * @param target the user's request, and the tools for it
+ * @param builder builds the kernels with only some of the patches, for bisection
  * @param base null if there is no patch, or the base does not build
- * @param stacks the symbolizer of the patched kernel
- * @param coverages the results of {@link #coverage} so far, since reading a line table takes seconds
+ * @param stacks finds the source files and lines for stack traces of the patched kernel
+ * @param coverages caches the results of {@link #coverage}, since reading a kernel's debug information takes seconds
  */
 record BuiltSeries(
         LinuxTarget target,
@@ -59,7 +60,10 @@ record BuiltSeries(
     /** The memory of each NUMA node of the guest, with 4 KB pages and the default config. */
     private static final int NODE_MEGABYTES = 96;
 
-    /** Each multiple of this size in the kernel image needs more guest memory. The default image is far smaller. */
+    /**
+     * For each 16 MB of the kernel image, a node gets another {@link #NODE_MEGABYTES}. The default image is far smaller
+     * than that.
+     */
     private static final long LARGE_IMAGE = 16 << 20;
 
     BuiltSeries(LinuxTarget target, Series series, KernelBuilder builder, @Nullable Build base, Build patched) {
@@ -113,6 +117,7 @@ record BuiltSeries(
             Build patched,
             KernelSummary summary) {
         if (base != null) {
+            // A middle patch is any patch before the last. The tree should compile after each patch.
             builder.middlePatches(series, base, patched).forEach(patch -> reportMiddlePatch(patch, series, summary));
             List<Warning> warnings = builder.newWarnings(series, base, patched);
             warnings.forEach(warning -> summary.line(Topic.WARNING, warning.text()));
@@ -126,6 +131,7 @@ record BuiltSeries(
         }
         summary.detail(Topic.TOOLS, "kernel: " + target.setup().toolchain().version());
         LinuxTarget.Request request = target.request();
+        // Describe the configuration in one line, such as "default, built with clang".
         StringBuilder config = new StringBuilder(Objects.toString(request.config(), "default"));
         if (request.debug() != DebugOptions.NONE) {
             config.append(", ").append(request.debug().label());
@@ -143,7 +149,9 @@ record BuiltSeries(
         return coverage(series, patched);
     }
 
-    /** Maps the lines that a series adds to instructions of a build. */
+    /**
+     * Maps the lines that {@code changes} adds to the instructions of {@code build}, a kernel that has these changes.
+     */
     PatchCoverage coverage(Series changes, Build build) {
         return coverages.computeIfAbsent(
                 new Changes(changes, build),
@@ -155,7 +163,10 @@ record BuiltSeries(
                         target.request().setNames()));
     }
 
-    /** Adds files and lines to the stacks in a result of the patched kernel. */
+    /**
+     * Adds source files and line numbers to the stack traces in a result of the patched kernel. The result for a known
+     * failure stays as it is.
+     */
     TestResult withLines(TestResult test) {
         return test.known() ? test : test.withDetail(stacks.withLines(test.detail()));
     }
@@ -182,6 +193,7 @@ record BuiltSeries(
         Path modules = build.directory().resolve("no-modules");
         KernelImage image = new KernelImage(build.release(), build.release(), build.image(), modules);
         int megabytes = nodeMegabytes(config, build.image().toFile().length());
+        // The boot options for memory that this config asks for, such as a CMA area, sized for nodes of this size.
         MemoryOptions memory = MemoryOptions.of(config).beside(megabytes);
         // KASAN's quarantine keeps freed slab objects, which would count as leaked. So turn slab debugging off.
         String slabParameter = hasSoftwareKasan(config) ? "slub_debug=- " : "";
@@ -189,18 +201,22 @@ record BuiltSeries(
         return vm.withParameters(slabParameter
                         + memory.parameters(vm.megabytes())
                         + target.request().append())
+                // The layout has the addresses and offsets by which the kernel's structures are read from outside.
                 .withLayout(build.layout())
                 .withSettings(target.request().settings());
     }
 
-    /** With hardware tags, KASAN has neither a quarantine nor shadow memory. */
+    /**
+     * Whether the config has a software mode of KASAN. The mode with hardware tags does not count, since it has neither
+     * a quarantine nor shadow memory.
+     */
     private static boolean hasSoftwareKasan(String config) {
         return config.contains("CONFIG_KASAN=y") && !MemoryOptions.of(config).hardwareKasan();
     }
 
     /** The memory of each NUMA node. Larger pages, debugging and a large image each need more. */
     private static int nodeMegabytes(String config, long imageBytes) {
-        // A unit is NODE_MEGABYTES.
+        // The memory is counted in units of NODE_MEGABYTES.
         int unitsForPageSize;
         if (config.contains("CONFIG_ARM64_64K_PAGES=y")) {
             unitsForPageSize = 4;
@@ -215,6 +231,7 @@ record BuiltSeries(
         return NODE_MEGABYTES * (unitsForPageSize + unitsForDebugging + unitsForImage);
     }
 
+    /** The base if it was built, and otherwise the patched kernel. */
     @Override
     public Build first() {
         return Objects.requireNonNullElse(base, patched);
@@ -228,6 +245,8 @@ record BuiltSeries(
         try {
             return builder.build(series, series.patched());
         } catch (CompileError e) {
+            // If the compiler has rejected both kernels, the series is not to blame, and the run is inconclusive. The
+            // error with the series is shown only if it differs from the base's error.
             if (!(baseError instanceof CompileError base)) {
                 throw e;
             }
@@ -254,7 +273,8 @@ record BuiltSeries(
             summary.caveat(number + " does not compile");
         }
         summary.line(topic, name + (isBroken ? ": does not compile" : ": not compiled"));
-        // The terminal gets only the first error, or all output if there is none. The complete report gets every line.
+        // The terminal gets only the compiler's first error, or all output if no line has an error. The complete report
+        // gets every line.
         List<String> firstError = patch.output().stream()
                 .filter(line -> line.contains("error: "))
                 .limit(1)
