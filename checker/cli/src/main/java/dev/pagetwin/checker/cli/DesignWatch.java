@@ -36,21 +36,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Unload the design, undo its changes to the JVM's settings, and wait for a save.
  * </ol>
  *
- * <p>Rounds share only two things. The code that the JIT compiler has optimised makes later rounds fast. The last
- * failure is kept, so that the next round can replay it first.
+ * <p>All rounds run in the same JVM, so that later rounds profit from the JIT compiler. The only state that a round
+ * passes on is its failure. The next round replays that failure first, to show quickly whether it is fixed.
  */
 final class DesignWatch {
-    /** How long a cancelled round gets to end. Only a design that is stuck inside the JDK needs more. */
+    /**
+     * How long a cancelled round gets to end. A round notices the cancellation sooner, unless the design is stuck in a
+     * method of the JDK.
+     */
     private static final Duration CANCEL_TIMEOUT = Duration.ofSeconds(5);
 
     /** The check of one version of the design. */
     @FunctionalInterface
     interface Check {
         /**
-         * @param version this round's own copy of the options, which holds the compiled design
+         * @param roundOptions this round's own copy of the options, which holds the compiled design
          * @param lastFailure the counterexample to replay first, or null
          */
-        RunResult run(DesignOptions version, @Nullable Counterexample lastFailure, RunContext context);
+        RunResult run(DesignOptions roundOptions, @Nullable Counterexample lastFailure, RunContext context);
     }
 
     /** Ends a round without a report. */
@@ -59,24 +62,27 @@ final class DesignWatch {
     }
 
     private final Command command;
-    private final DesignOptions designs;
+    /** The options that name the design. Each round works on a copy. */
+    private final DesignOptions designOptions;
     private final Check check;
-    private final ToIntFunction<Function<RunContext, RunResult>> reporting;
+    /** Takes some work, runs it, prints and writes its reports, and returns its exit code. */
+    private final ToIntFunction<Function<RunContext, RunResult>> runAndReport;
 
+    /** The failure of the last round whose check ran to its end; null if that round had no counterexample. */
     private @Nullable Counterexample lastFailure;
     /** The exit code of the last round that finished. */
     private int exitCode = ExitCode.INCONCLUSIVE;
 
-    /** @param reporting runs some work, prints and writes its reports, and returns its exit code */
+    /** @param runAndReport runs some work, prints and writes its reports, and returns its exit code */
     DesignWatch(
             Command command,
-            DesignOptions designs,
+            DesignOptions designOptions,
             Check check,
-            ToIntFunction<Function<RunContext, RunResult>> reporting) {
+            ToIntFunction<Function<RunContext, RunResult>> runAndReport) {
         this.command = command;
-        this.designs = designs;
+        this.designOptions = designOptions;
         this.check = check;
-        this.reporting = reporting;
+        this.runAndReport = runAndReport;
     }
 
     /**
@@ -88,12 +94,14 @@ final class DesignWatch {
         command.pollsStop();
         // With the cache on, Java would keep reading the old contents of a jar that has been rebuilt.
         URLConnection.setDefaultUseCaches("jar", /* defaultVal= */ false);
-        DesignSaves saves = new DesignSaves(designs.watchedPaths());
+        // Detects saves by polling the design's files.
+        DesignSaves saves = new DesignSaves(designOptions.watchedPaths());
         while (true) {
             boolean finished = runRound(saves);
             if (finished && !command.stop().requested()) {
                 printLine("watch: waiting for a save; Ctrl-C ends");
             }
+            // Wait for a save or Ctrl-C. After a round that a save has cancelled, the changed files are known already.
             List<String> changed = saves.await(command.stop());
             if (command.stop().requested()) {
                 return exitCode;
@@ -113,41 +121,44 @@ final class DesignWatch {
         // A snapshot of the JVM's global settings, which the design may change.
         JvmSettings settings = new JvmSettings();
         // Each round has its own copy, since the thread of a cancelled round may still be running and compiling.
-        DesignOptions version = designs.unloadedCopy();
+        DesignOptions roundOptions = designOptions.unloadedCopy();
         saves.beginRound();
         try {
-            int code = reporting.applyAsInt(context -> compileAndCheck(version, saves, context));
+            int code = runAndReport.applyAsInt(context -> compileAndCheck(roundOptions, saves, context));
             exitCode = writeErrors.isEmpty() ? code : ExitCode.BAD_INPUT;
             return true;
         } catch (Cancelled e) {
             return false;
         } catch (RuntimeException | Error e) {
+            // Print the error as Main would, and take its exit code.
             exitCode = Main.failed(command.root(), command.err(), e);
             return true;
         } finally {
             command.out().flush();
             writeErrors.forEach(error -> printLine("pagetwin: " + error));
             writeErrors.clear();
-            version.unload();
-            // Drop what was remembered about the exceptions of this version of the design.
+            roundOptions.unload();
+            // Forget the source lines at which this version of the design has thrown, since the next version differs.
             Thrown.forgetPlaces();
             settings.restore();
         }
     }
 
     /** Returns the round's result, and remembers its failure for the next round. May throw {@link Cancelled}. */
-    private RunResult compileAndCheck(DesignOptions version, DesignSaves saves, RunContext context) {
+    private RunResult compileAndCheck(DesignOptions roundOptions, DesignSaves saves, RunContext context) {
         RunResult result;
         try {
-            version.compile(context.progress(), saves::followSources);
-            result = checkUntilSave(version, saves, context);
+            // The compiler may find further source files. followSources watches their directories too.
+            roundOptions.compile(context.progress(), saves::followSources);
+            result = checkUntilSave(roundOptions, saves, context);
         } catch (RuntimeException | Error e) {
-            // The error may come from a file that was half written.
+            // If a file has changed meanwhile, the error may come from a half-written file. So do not report it.
             if (isStoppedOrOutdated(saves)) {
                 throw new Cancelled();
             }
             throw Thrown.rethrow(e);
         }
+        // The file of the first failing test that has a counterexample.
         Path counterexampleFile = result.tests().stream()
                 .filter(context::fails)
                 .map(TestResult::counterexample)
@@ -167,6 +178,7 @@ final class DesignWatch {
         return command.stop().requested() || saves.hasChanged();
     }
 
+    /** Warns if the cancelled round has left a counterexample file, and returns the exception that ends the round. */
     private Cancelled announceCancellation(@Nullable Path counterexampleFile) {
         if (counterexampleFile != null) {
             printLine("watch: the cancelled search has written " + counterexampleFile
@@ -176,19 +188,21 @@ final class DesignWatch {
     }
 
     /** Runs the check on another thread, and asks it to stop early at a save or at Ctrl-C. */
-    private RunResult checkUntilSave(DesignOptions version, DesignSaves saves, RunContext context) {
+    private RunResult checkUntilSave(DesignOptions roundOptions, DesignSaves saves, RunContext context) {
         AtomicBoolean cancel = new AtomicBoolean();
-        Counterexample replayed = lastFailure;
+        Counterexample failureToReplay = lastFailure;
         FutureTask<RunResult> task =
-                new FutureTask<>(() -> check.run(version, replayed, context.withStop(cancel::get)));
+                new FutureTask<>(() -> check.run(roundOptions, failureToReplay, context.withStop(cancel::get)));
         Thread thread = new Thread(task, "round");
         thread.setDaemon(true);
         thread.start();
         RunResult result = null;
+        // Wait for the result in short intervals, and look for a save in between.
         while (result == null && !isStoppedOrOutdated(saves)) {
             result = resultWithin(DesignSaves.INTERVAL, task);
         }
         if (result == null) {
+            // A save or Ctrl-C came first. Ask the check to stop, and give it time to do so.
             cancel.set(true);
             result = resultWithin(CANCEL_TIMEOUT, task);
         }

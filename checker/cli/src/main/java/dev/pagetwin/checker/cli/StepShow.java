@@ -41,16 +41,19 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Implements {@code show} for the two kinds of file that hold model steps: a counterexample ({@code .cex}), which
- * records a failure, and a hand-written step file ({@code .steps}), which may pass or fail.
+ * Implements {@code show} for the two kinds of file that hold steps, the single operations of the modelled kernel: a
+ * counterexample ({@code .cex}), which records a failure, and a hand-written step file ({@code .steps}), which may pass
+ * or fail.
  *
  * <p>It replays the steps on a design, and prints the run as text or JSON, or writes it as HTML or ITF (the Informal
  * Trace Format of Apalache and Quint). Both {@code pagetwin show} and {@code pagetwin linux show} use this class.
- * A <em>design</em> is the Java implementation under test.
+ * A <em>design</em> is the Java implementation under test, and the <em>reference</em> is pagetwin's own design.
  */
 public final class StepShow {
     private final Command command;
+    /** The file of {@code --html}; null without that option. */
     private final @Nullable Path html;
+    /** The file of {@code --itf}; null without that option. */
     private final @Nullable Path itf;
     private final boolean json;
 
@@ -64,9 +67,13 @@ public final class StepShow {
         this.json = json;
     }
 
-    /** Serves the live page until Ctrl-C, and returns the exit code. */
+    /**
+     * Implements {@code show --serve}: runs the web server with which the user takes steps in a browser, until Ctrl-C.
+     * Returns the exit code.
+     */
     public static int serve(Command command, Opening opening) {
         try (StepServer server = StepServer.start(opening)) {
+            // Let Ctrl-C set the flag command.stop() instead of ending the JVM.
             command.pollsStop();
             command.out().println("Open " + server.address() + " in a browser. Ctrl-C stops the server.");
             command.out().flush();
@@ -75,7 +82,11 @@ public final class StepShow {
         return ExitCode.PASS;
     }
 
-    /** Whether the output depends on a design. If not, the command should reject the options that select a design. */
+    /**
+     * Whether the output depends on a design. It does not if a counterexample is only printed as JSON or as a single
+     * line, since both come straight from the file. In that case the command should reject the options that select a
+     * design.
+     */
     public boolean usesDesign(CexFiles.Input input) {
         boolean printsFullText = !json && !command.root().quiet();
         boolean isStepFile = StepFileRunner.accepts(input);
@@ -93,8 +104,9 @@ public final class StepShow {
      */
     public int show(Path file, CexFiles.Input input, @Nullable Design selected, Compare compare) {
         // The printed replay command must work in any directory, so the path of a file is made absolute. The argument
-        // may also be the name of a seeded bug, which is left as it is.
+        // may also be the name of one of pagetwin's seeded (deliberate) bugs, which is left as it is.
         String name = (Files.exists(file) ? file.toAbsolutePath().normalize() : file).toString();
+        // Refuse a file that holds system calls for a real kernel.
         Opening.requireModelSteps(input);
         boolean isStepFile = StepFileRunner.accepts(input);
         if (isStepFile) {
@@ -103,7 +115,9 @@ public final class StepShow {
             command.printJson(CexJson.of(input.steps().counterexample()));
         } else {
             CexFile cexFile = input.steps();
+            // Refuse --strict, since a counterexample records its own mode of comparison.
             command.reject("in show, since the file says how it was judged", "--strict");
+            // Null if the user has chosen no design, and the file names a design that is not available.
             Design design = DesignTarget.designOf(cexFile.counterexample(), selected);
             showFailure(cexFile, design, FailureAdvice.replayCommand(cexFile.counterexample(), design, name));
         }
@@ -112,9 +126,10 @@ public final class StepShow {
 
     /**
      * Runs a step file, followed by the {@link Cleanup}, which reads every page back and frees everything. A failure in
-     * either part is shown as a counterexample, without shrinking.
+     * either part is shown as a counterexample with all steps. No shorter counterexample is searched for.
      */
     private void showStepFile(CexFiles.Input input, String name, Design design, Compare compare) {
+        // Run the file's steps on the specification and on the design.
         TakenSteps taken = TakenSteps.of(input.name(), input.bytes(), design, compare);
         LiveRun run = taken.run();
         Bounds bounds = run.machine().bounds();
@@ -127,7 +142,8 @@ public final class StepShow {
                     new CexFile(input.name(), "", cex), design, FailureAdvice.replayCommandOfSteps(cex, design, name));
             return;
         }
-        // Not null if a step returned something other than the result that the file expects.
+        // A step file may state the result that it expects of a step. wrongResult describes the step that has returned
+        // something else, and is null if there is none.
         String wrongResult = taken.lines().wrongResult();
         if (json) {
             throw new BadInput(
@@ -144,6 +160,8 @@ public final class StepShow {
         } else if (!command.root().quiet()) {
             command.print(taken.transcript().lines().toList());
         }
+        // The written files have the title already, but a wrong result must always be printed. # starts a comment in a
+        // step file.
         if (wrongResult != null || !writesFiles()) {
             command.out().println("# " + title);
         }
@@ -176,11 +194,13 @@ public final class StepShow {
      */
     private void showFailure(CexFile file, @Nullable Design design, String replayCommand) {
         Counterexample cex = file.counterexample();
-        // With --itf, reject a run that is too large to export. The second argument is the problem, or null.
-        CexFiles.check(file, itf == null ? null : ReplayCost.tooLargeToExport(cex));
+        // With --itf, reject a run that is too large to export. check throws unless the problem is null.
+        String sizeProblem = itf == null ? null : ReplayCost.tooLargeToExport(cex);
+        CexFiles.check(file, sizeProblem);
         // Without the design, only the specification is replayed, and the failure is taken from the file.
         RecordedRun recording = design == null ? Failures.recorded(cex) : RecordedRun.of(cex, design);
         if (design != null) {
+            // Run the steps again, so that the user sees what the design itself prints.
             Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
         }
         write(
@@ -207,6 +227,7 @@ public final class StepShow {
         if (recording.firstStep() == 0) {
             return recording;
         }
+        // Without the design, replay on the reference. The failure (the divergence) is then taken from the file.
         RecordedRun fullRecording =
                 RecordedRun.of(cex.bounds(), design == null ? Designs.reference() : design, cex.compare(), cex.ops());
         return design == null ? fullRecording.withDivergence(cex.divergence()) : fullRecording;

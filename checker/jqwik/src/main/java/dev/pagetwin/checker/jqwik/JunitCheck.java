@@ -35,17 +35,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Runs one of pagetwin's checks as a JUnit test, and translates its result for JUnit. A check consists of several
- * tests, such as one for each file or preset, and gives the same verdict here as on the command line.
+ * Runs one of pagetwin's checks as a JUnit test, and translates its result for JUnit. A check, such as the replay of a
+ * directory of files, gives the same verdict here as on the command line. It consists of several parts, for example a
+ * part for each file. The code calls these parts <em>tests</em> ({@link TestResult}), and they all belong to the single
+ * JUnit test.
  *
  * <ul>
  *   <li>A PASS is printed, and the JUnit test passes.
- *   <li>A FAIL is thrown as an {@link AssertionError}. So is an INCONCLUSIVE, unless its only cause is that a test
- *       needs something that pagetwin does not model.
+ *   <li>A FAIL is thrown as an {@link AssertionError}.
+ *   <li>An INCONCLUSIVE, which means that something important was not tested, is thrown in the same way. The exception
+ *       is a test that is <em>beyond the model</em>: it needs something that pagetwin does not model.
  *   <li>Any other result aborts the JUnit test, which JUnit reports as skipped.
  * </ul>
  *
- * <p>As the check's {@link FailureWriter}, this class also writes the counterexample of each failure.
+ * <p>As the check's {@link FailureWriter}, this class also writes the counterexample of each failure, which is a file
+ * with the failing steps.
  */
 @API(status = API.Status.INTERNAL, since = "4.0")
 public final class JunitCheck implements FailureWriter {
@@ -61,7 +65,7 @@ public final class JunitCheck implements FailureWriter {
     /** The names of the failed tests for which a counterexample was written. */
     private final Set<String> testsWithFiles = new HashSet<>();
 
-    /** @param name the test's method, for the line of its verdict */
+    /** @param name the name of the JUnit test's method, which is printed with the verdict */
     public JunitCheck(String name, Path reports) {
         this.name = name;
         this.reports = reports;
@@ -106,27 +110,37 @@ public final class JunitCheck implements FailureWriter {
      * @throws AssertionError for a FAIL, and for any other INCONCLUSIVE
      */
     public RunResult run(Function<RunContext, RunResult> check) {
+        // The heartbeat shows the check's progress, and also tells the check when to stop.
         Heartbeat heartbeat = Heartbeat.ofTest(name);
         RunContext context = context(/* progress= */ heartbeat, /* stop= */ heartbeat);
         try {
+            // If the check stops at a bug in pagetwin's own implementation, that bug becomes the result.
             RunResult result = ImplementationBugs.reportedBy(() -> check.apply(context), this, context);
             conclude(result);
             return result;
         } finally {
+            // End the test's line of progress on the console, if no verdict has ended it.
             TestLine.endWithoutPass();
         }
     }
 
-    /** Writes the file of a failure that cannot be shrunk, and returns the test's error. */
+    /**
+     * Handles a failure whose steps pagetwin could not shorten. Writes its file, and returns the JUnit test's error.
+     */
     AssertionError errorOf(UnshrunkFailure failure) {
         return errorOf(ImplementationBugs.unshrunk(failure, context(Progress.NONE, Stop.NEVER)));
     }
 
+    /** The settings with which a check runs under JUnit: the defaults, and no baseline of known failures. */
     private RunContext context(Progress progress, Stop stop) {
         return new RunContext(
                 Budget.DEFAULT, /* seed= */ 0, /* threads= */ null, reports, /* html= */ false, progress, stop, Baseline.NONE, errors::add);
     }
 
+    /**
+     * Writes a counterexample's file and report, and returns the failed test. The test has the counterexample's id as
+     * its name.
+     */
     @Override
     public TestResult write(Counterexample cex, Design design, List<String> notes) {
         List<String> lines = new ArrayList<>(FailureReport.write(cex, design, reports));
@@ -150,13 +164,14 @@ public final class JunitCheck implements FailureWriter {
                     .filter(TestResult::isSkipped)
                     .map(JunitCheck::headline)
                     .toList();
-            TestLine.finish(
-                    name, "PASS: " + result.conclusion() + (skipped.isEmpty() ? "" : "; " + Phrases.first(2, skipped)));
-            // Print the details of passed tests too. For a litmus test, they are the table of outcomes that the user
-            // wants.
+            String skippedNote = skipped.isEmpty() ? "" : "; " + Phrases.first(2, skipped);
+            TestLine.finish(name, "PASS: " + result.conclusion() + skippedNote);
+            // Print the details of passed tests too. For a litmus test (a short program of system calls), the details
+            // are the table of its possible outcomes, which the user wants to see.
             details(result, test -> !test.isSkipped()).forEach(System.out::println);
             return;
         }
+        // Every test was skipped, or the inconclusive tests are beyond the model. Skip the JUnit test.
         String report = result.lastLine()
                 + details(result, test -> true).stream()
                         .map(line -> System.lineSeparator() + line)
@@ -174,6 +189,7 @@ public final class JunitCheck implements FailureWriter {
     private AssertionError errorOf(RunResult result) {
         List<String> message = new ArrayList<>();
         List<String> details = new ArrayList<>();
+        // The message begins with the main failure. All other tests that have something to say go into the details.
         TestResult mainFailure = findMainFailure(result);
         for (TestResult test : result.tests()) {
             if (Objects.equals(test, mainFailure)) {
@@ -185,12 +201,14 @@ public final class JunitCheck implements FailureWriter {
                 test.detail().lines().forEach(details::add);
             }
         }
+        // The verdict's sentence follows, and then a headline for each other test that has not passed.
         message.add(result.lastLine());
         for (TestResult test : result.tests()) {
             boolean isOtherFailure = test.isNewFailure() && !Objects.equals(test, mainFailure);
             if (test.isInconclusive() || isOtherFailure) {
                 message.add(headline(test));
-                // Without a failure, the gaps in the design's coverage are what the user needs to see.
+                // The test named DesignCoverage.TEST lists the parts of the design that were not tested. If nothing has
+                // failed, the user needs to see that list.
                 if (mainFailure == null && test.name().equals(DesignCoverage.TEST)) {
                     test.detail().lines().forEach(message::add);
                 }
@@ -200,7 +218,10 @@ public final class JunitCheck implements FailureWriter {
         return DetailedFailure.error(message, details);
     }
 
-    /** The first new failure that has a counterexample, or else the first new failure, or else null. */
+    /**
+     * Chooses the failure to show in full: the first failure that has a counterexample, or else the first failure.
+     * Returns null if nothing has failed. A failure is "new" unless a baseline lists it as known.
+     */
     private @Nullable TestResult findMainFailure(RunResult result) {
         List<TestResult> failures =
                 result.tests().stream().filter(TestResult::isNewFailure).toList();
@@ -220,6 +241,7 @@ public final class JunitCheck implements FailureWriter {
         return test.name() + ": " + test.text();
     }
 
+    /** The headline and the details of each wanted test, except for passed tests without details. */
     private static List<String> details(RunResult result, Predicate<TestResult> wanted) {
         List<String> lines = new ArrayList<>();
         for (TestResult test : result.tests()) {

@@ -30,8 +30,18 @@ import org.opentest4j.TestAbortedException;
 
 /**
  * A base class for testing a design against the specification: extend it and implement {@link #design}. A design is
- * your implementation of the kernel's hooks. The tests run jqwik's chains (random sequences of operations), and the
- * searches of pagetwin's own engine, which find more bugs. A failure prints the shortest run found and writes its
+ * your implementation of the kernel's hooks. A <em>preset</em> is a named size of the modelled machine, with a set of
+ * operations. The subclass inherits five tests:
+ *
+ * <ul>
+ *   <li>{@link #randomRunsAgree} runs <em>chains</em>, which are random sequences of operations that jqwik draws.
+ *   <li>{@link #searchAgrees} runs pagetwin's own random search, which finds more bugs than the chains.
+ *   <li>{@link #everyStateAgrees} visits every state of some small machines.
+ *   <li>{@link #seededBugsAreAbsent} replays runs that expose well-known mistakes.
+ *   <li>{@link #fixedCounterexamplesPass} replays the counterexamples (failing runs) of your earlier bugs.
+ * </ul>
+ *
+ * <p>A failure prints the shortest run found and writes its
  * counterexample file and HTML report to {@link #reports}.
  *
  * <p>The system property {@code pagetwin.seed} sets the seed. {@code pagetwin.tries} sets the number of chains, and the
@@ -45,19 +55,23 @@ public abstract class LockstepContract {
     static final List<String> SUFFIXES = List.of(Counterexamples.EXTENSION, StepFile.EXTENSION);
 
     /**
-     * The default number of runs of {@link #searchAgrees}. The search begins by replaying the seeded bugs'
-     * counterexamples. For a user's design, this many runs include every machine of real size and all exhaustive runs.
+     * The default number of runs of {@link #searchAgrees}. The search follows a fixed schedule, which mixes random runs
+     * with replays of known counterexamples, runs on machines of real size, and exhaustive runs. For a user's design,
+     * this number is large enough to include all runs of the last two kinds.
      */
     private static final int DEFAULT_RUNS = 2_000;
 
     /**
-     * The search makes this many runs for each chain that {@code pagetwin.tries} asks for. The defaults have the same
-     * ratio.
+     * The search makes this many runs for each chain that {@code pagetwin.tries} asks for. The default numbers of runs
+     * and of chains have the same ratio.
      */
     private static final int RUNS_PER_TRY = 2;
 
-    /** Small presets in which swap, tag storage and contpte each meet fork, mremap, mprotect, zap and migration. */
-    private static final List<String> DEFAULT_EXHAUSTED = List.of(
+    /**
+     * The presets that {@link #everyStateAgrees} searches by default. They combine the three subjects of a design
+     * (swap, tag storage and contiguous PTEs) with fork, mremap, mprotect, zap and migration.
+     */
+    private static final List<String> DEFAULT_EXHAUSTIVE_PRESETS = List.of(
             "swap+zap",
             "swap+mremap+swapoff",
             "swap+mprotect+migration",
@@ -93,8 +107,9 @@ public abstract class LockstepContract {
     }
 
     /**
-     * The directory with counterexamples of fixed bugs, and step files. The default directory need not exist. Otherwise
-     * the test fails if the directory is missing or has no such files.
+     * The directory whose files {@link #fixedCounterexamplesPass} replays: counterexamples of fixed bugs, and
+     * hand-written lists of steps (step files). The default directory need not exist. Any other directory must exist,
+     * and a directory that exists must have such files.
      */
     protected Path counterexamples() {
         return DEFAULT_COUNTEREXAMPLES;
@@ -129,6 +144,7 @@ public abstract class LockstepContract {
      */
     @Example
     public void seededBugsAreAbsent() {
+        // besideSearch() turns off the check that enough of the design was tested, since searchAgrees makes that check.
         TestSetup setup = new TestSetup(chains().besideSearch());
         RunSchedule schedule = setup.schedule();
         // The first runs of a schedule replay the counterexamples. replays() is their number.
@@ -136,13 +152,13 @@ public abstract class LockstepContract {
             printNothingToRun("seededBugsAreAbsent", "presets were named");
             return;
         }
-        setup.engine().execute("seededBugsAreAbsent", runs(schedule, schedule.replays(), /* seed= */ 0));
+        setup.engine().execute("seededBugsAreAbsent", planRuns(schedule, schedule.replays(), /* seed= */ 0));
     }
 
     /**
-     * The design passes the random search of {@code pagetwin check}, with its real sizes and exhaustive runs. That is
-     * pagetwin's own engine, which takes only a seed from jqwik. This test also judges the design's {@code @Sometimes}
-     * methods.
+     * The design passes the random search of {@code pagetwin check}. The search includes machines of real size and
+     * exhaustive runs. It takes only its seed from jqwik. The test also fails if one of the design's {@code @Sometimes}
+     * conditions is never met.
      *
      * @throws AssertionError if the design diverges
      */
@@ -151,25 +167,29 @@ public abstract class LockstepContract {
         TestSetup setup = new TestSetup(chains());
         RunSchedule schedule = setup.schedule();
         int count = TestOptions.tries().map(tries -> RUNS_PER_TRY * tries).orElse(DEFAULT_RUNS);
-        setup.engine().execute("searchAgrees", runs(schedule, count, seed));
+        setup.engine().execute("searchAgrees", planRuns(schedule, count, seed));
         ChainStatistics statistics = ChainStatistics.current();
         if (presets().isEmpty()) {
             statistics.searchesAllPresets();
         }
+        // A PASS lists the parts of the schedule that this number of runs has not reached.
         schedule.leftOut(count).forEach(statistics::addUntested);
+        // The inventory has details that are printed only with jqwik's @StatisticsReport.
         statistics.addInventory("real sizes: " + schedule.describeStressRuns(count));
         statistics.addInventory("exhaustive: " + schedule.describeExhausted(count));
     }
 
-    private static List<PlannedRun> runs(RunSchedule schedule, int count, long seed) {
+    /** The first {@code count} runs of the schedule. Each run gets its own seed, derived from the given seed. */
+    private static List<PlannedRun> planRuns(RunSchedule schedule, int count, long seed) {
         return IntStream.range(0, count)
                 .mapToObj(number -> schedule.run(number, RunBatch.seedOfRun(seed, number)))
                 .toList();
     }
 
     /**
-     * The design agrees with the specification in every reachable state. Skipped, with the reason, if its states cannot
-     * be copied or are endless. {@link #searchAgrees} judges {@code @Sometimes}.
+     * The design agrees with the specification in every reachable state. The test is skipped, with the reason, if the
+     * design's state cannot be copied, or if the design has infinitely many states. The design's {@code @Sometimes}
+     * conditions are not checked here, but in {@link #searchAgrees}.
      *
      * @throws AssertionError if the design diverges, or the search of a preset is incomplete
      * @throws TestAbortedException if the design's states cannot be copied or are endless
@@ -177,8 +197,9 @@ public abstract class LockstepContract {
     @Example
     public void everyStateAgrees() {
         LockstepChains chains = chains();
-        List<String> presets = presets().isEmpty() ? DEFAULT_EXHAUSTED : presets();
+        List<String> presets = presets().isEmpty() ? DEFAULT_EXHAUSTIVE_PRESETS : presets();
         JunitCheck check = new JunitCheck("everyStateAgrees", reports());
+        // The JunitCheck turns the verdict into a JUnit result, and also writes the counterexample of a failure.
         check.run(context ->
                 ExhaustiveCheck.of(chains.design, chains.compare(), presets).runBesideSearch(check, context));
     }
@@ -202,6 +223,8 @@ public abstract class LockstepContract {
             return;
         }
         List<Path> files = JunitCheck.files(counterexamples(), SUFFIXES);
+        // Loading a design calls its hooks thousands of times. So first replay the files on a copy that is loaded
+        // without those calls. A debugger's breakpoint in a hook then stops in the counterexample.
         Rehearsal.of(() -> UserDesign.uninspected(design(), parameters()), files);
         Design design = LockstepChains.load(design(), parameters());
         JunitCheck check = new JunitCheck("fixedCounterexamplesPass", reports());

@@ -21,7 +21,10 @@ import java.util.stream.IntStream;
  * is a field with a path below it. A {@link Census} holds the number of objects at each place at one moment.
  * {@link LeakRule} combines the answers of many trials.
  *
- * <p>A round swaps pages out and releases them again. A trial runs these rounds, in this order:
+ * <p>A design saves the memory tags of each page that is swapped out, and should free them when the page is released. A
+ * {@link Round} swaps pages out and releases them again. Its {@code swapped()} is the census with all pages in swap,
+ * its {@code released()} is the census at its end, and its {@code saved()} is the number of pages that the design has
+ * accepted. A trial runs these rounds, in this order:
  *
  * <ol>
  *   <li>{@code singles}: some rounds of one page each, which show whether the design defers its frees;
@@ -31,11 +34,12 @@ import java.util.stream.IntStream;
  *   <li>repeats of {@code oldSlots}, for as long as any place keeps growing.
  * </ol>
  *
+ * @param variant the settings of the workload, such as the pattern of the tags
  * @param boot the object counts before the first round
  * @param repeats the object counts after {@code oldSlots}, and after each repeat of it
  * @param endless the places that grew in {@code oldSlots} and in every repeat, and so are taken to grow for ever
  * @param contents the values that the design held after {@code newSlots}
- * @param allocated whether the design has asked the kernel for a tag buffer
+ * @param allocated whether the design has asked the kernel for a tag buffer, which is memory for saved tags
  */
 record LeakTrial(
         Variant variant,
@@ -89,6 +93,8 @@ record LeakTrial(
         Round oldSlots = workload.round(/* firstVa= */ 2 * PAGES, /* firstSlot= */ 0, PAGES);
 
         List<Census> repeats = new ArrayList<>(List.of(oldSlots.released()));
+        // A pool or a cache stops growing at some point, and a leak does not. So repeat the last round while a place
+        // grows, unless that place is already known to grow for ever.
         Set<Place> growing = oldSlots.released().grownSince(newSlots.released());
         Set<Place> endless = new HashSet<>(growing);
         boolean needsRepeat = !growing.isEmpty();
@@ -108,12 +114,14 @@ record LeakTrial(
     /**
      * Decides how the design has used a place. The first rule that applies gives the answer.
      *
-     * @param slotEntriesLeak asked only if the place keeps one object for each slot that was ever used. It says whether
-     *     those objects are a leak, since the counts cannot tell a leak from a table that is indexed by slot
+     * @param slotEntriesLeak decides the case of a place that keeps one object for each slot that was ever used, and
+     *     returns true if that is a leak. The counts of a single trial cannot tell such a leak from a table that is
+     *     indexed by slot
      */
     Use classify(Place place, BooleanSupplier slotEntriesLeak) {
         int atBoot = boot.at(place);
-        // This is a second baseline: a design may create its tables at the first save, once it knows the machine.
+        // The count after a single page is a second baseline, since a design may create its tables only when it saves
+        // the first page.
         int afterOnePage = afterFirstPage().at(place);
         int inSwap = first.swapped().at(place);
         int afterFirst = first.released().at(place);
@@ -124,7 +132,7 @@ record LeakTrial(
             return Use.LEAKED;
         }
         if (changesDuringRepeats(place) || afterOldSlots < afterNewSlots) {
-            // A batch was freed, or a cache became full.
+            // The count has fallen, or has stopped growing. The design has freed a batch, or its cache has become full.
             return Use.REUSED;
         }
 
@@ -133,7 +141,8 @@ record LeakTrial(
                 && atBoot < afterFirst
                 && afterFirst < inSwap
                 && afterFirst < afterNewSlots;
-        // Second, the design refuses every page although swap is empty, so its store is full of leftovers.
+        // Second, the design refuses every page although swap is empty, so its storage must be full of tags that it has
+        // not freed.
         boolean storeStaysFull = oldSlots.saved() == 0 && afterNewSlots > atBoot && afterOnePage < afterNewSlots;
         // Third, the place grows even when the slots are reused and only the addresses are new.
         boolean growsWithNewAddresses = isOnePerPage(afterOldSlots - afterNewSlots, oldSlots);
@@ -157,11 +166,12 @@ record LeakTrial(
         }
 
         // Several pages may share an object, for example an object for each group of slots. So compare the count for
-        // many pages in swap with the count for a single page. The latter comes from the second round, since the design
-        // may create other objects in the very first round.
+        // many pages in swap with the count for a single page. The count for a single page comes from the second
+        // single-page round, since the design may create other objects in the very first round.
         int withOnePage = singles.get(1).swapped().at(place);
         int withManyPages = Math.max(inSwap, newSlots.swapped().at(place));
         if (withManyPages > withOnePage) {
+            // The place grows with the pages. It frees its objects if the count falls back to the baseline.
             return afterNewSlots <= afterOnePage ? Use.FREED : Use.REUSED;
         }
         return Use.BOUNDED;
