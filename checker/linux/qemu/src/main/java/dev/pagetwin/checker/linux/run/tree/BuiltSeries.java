@@ -193,7 +193,8 @@ record BuiltSeries(
         Path modules = build.directory().resolve("no-modules");
         KernelImage image = new KernelImage(build.release(), build.release(), build.image(), modules);
         int megabytes = nodeMegabytes(config, build.image().toFile().length());
-        // The boot options for memory that this config asks for, such as a CMA area, sized for nodes of this size.
+        // The boot options for memory that this config asks for. If they include a CMA area, beside() makes that area
+        // as large as the other memory of its node.
         MemoryOptions memory = MemoryOptions.of(config).beside(megabytes);
         // KASAN's quarantine keeps freed slab objects, which would count as leaked. So turn slab debugging off.
         String slabParameter = hasSoftwareKasan(config) ? "slub_debug=- " : "";
