@@ -31,13 +31,15 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tests a design's {@code @Symmetric} declaration, that it behaves alike however processes, frames and swap slots are
- * numbered. Symmetry reduction relies on that, so {@link PairModel} runs this test before the search:
+ * Tests the {@code @Symmetric} annotation of a design (an implementation under test). The annotation declares that the
+ * design behaves alike however processes, frames and swap slots are numbered. The exhaustive search then visits only
+ * one of all states that differ only in their numbering. That is safe only if the declaration is true, so
+ * {@link PairModel} runs this test before the search:
  *
  * <ol>
  *   <li>Draw a short random sequence of operations, and run it on the design.
- *   <li>For each of the three {@link IdKinds}, renumber the ids of that kind in all operations, and run the sequence
- *       again.
+ *   <li>For each kind of id ({@code IdKinds.MM}, {@code PAGE} and {@code SLOT}), renumber the ids of that kind in all
+ *       operations, and run the sequence again.
  *   <li>Require the same result from each step.
  * </ol>
  *
@@ -52,10 +54,16 @@ final class DeclaredSymmetry {
     /** How a message names each of the {@link IdKinds}. */
     private static final List<String> KIND_NAMES = List.of("processes", "frames", "slots");
 
+    /** The settings of the search. */
     private final Question question;
+
     private final Bounds bounds;
     private final Design design;
+
+    /** All steps that the search may take. The number of a step in this table is called an action. */
     private final ActionTable actionTable;
+
+    /** The seed is fixed, so that the test gives the same result each time. */
     private final Random random = new Random(1);
 
     private DeclaredSymmetry(Question question, Design design, ActionTable actionTable) {
@@ -66,7 +74,7 @@ final class DeclaredSymmetry {
     }
 
     /**
-     * The {@link IdKinds} whose numbers the design stores.
+     * Runs the test, and returns the kinds of id that the design stores in its own state.
      *
      * @throws BadInput if a step of a renumbered run gives another result
      */
@@ -86,11 +94,11 @@ final class DeclaredSymmetry {
     }
 
     /** The result and the design's saved state after each step of a run, up to its first failure. */
-    private record Trace(List<String> answers, List<long[]> states) {}
+    private record Trace(List<String> results, List<long[]> states) {}
 
     /**
-     * Draws a sequence of operations that the specification allows. Each draw picks the kind of operation first, and
-     * never a step that changes nothing, so that even a short run gets pages through swap.
+     * Draws a sequence of operations that the specification allows. Even a short run should get pages through swap. So
+     * each draw prefers a kind of operation that was seldom taken, and never picks a step that changes nothing.
      */
     private List<Op> randomSteps() {
         List<Op> ops = new ArrayList<>();
@@ -106,7 +114,10 @@ final class DeclaredSymmetry {
         return ops;
     }
 
-    /** The operations that the specification allows in this state, in one list for each kind, without observations. */
+    /**
+     * The operations that the specification allows in this state, in one list for each kind of operation. Operations
+     * that only observe the state are left out.
+     */
     private List<List<Op>> allowedByKind(Machine m) {
         Map<Integer, List<Op>> byKind = new TreeMap<>();
         for (int action = 0; action < actionTable.size(); action++) {
@@ -124,16 +135,18 @@ final class DeclaredSymmetry {
      * Draws a step that changes the state, preferring the kinds that the run has taken least often; null if there is
      * none.
      *
-     * @param kinds the allowed operations, one list for each kind
+     * @param opsByKind the allowed operations, one list for each kind of operation
+     * @param earlier the steps of the run so far
      */
-    private @Nullable Op drawStep(List<List<Op>> kinds, Machine m, List<Op> earlier) {
+    private @Nullable Op drawStep(List<List<Op>> opsByKind, Machine m, List<Op> earlier) {
         // The sort is stable, so kinds that were taken equally often stay in their shuffled order.
-        Collections.shuffle(kinds, random);
-        kinds.sort(Comparator.comparingLong(kind -> countOfSameKind(kind.get(0), earlier)));
-        for (List<Op> kind : kinds) {
-            Collections.shuffle(kind, random);
-            for (Op op : kind) {
-                if (!op.step(m).machine().equals(m)) {
+        Collections.shuffle(opsByKind, random);
+        opsByKind.sort(Comparator.comparingLong(opsOfKind -> countOfSameKind(opsOfKind.get(0), earlier)));
+        for (List<Op> opsOfKind : opsByKind) {
+            Collections.shuffle(opsOfKind, random);
+            for (Op op : opsOfKind) {
+                boolean changesState = !op.step(m).machine().equals(m);
+                if (changesState) {
                     return op;
                 }
             }
@@ -148,13 +161,15 @@ final class DeclaredSymmetry {
     /** Boots the design, takes the prefix without recording it, and records the other operations. */
     private Trace trace(List<Op> prefix, List<Op> ops) {
         Kernel kernel = design.boot(bounds);
-        LiveRun run = new LiveRun(new Twin(bounds, kernel, question.compare(), Observer.NONE)).withShortcuts();
+        // A Twin takes each step on both the specification and the design, and compares them.
+        Twin twin = new Twin(bounds, kernel, question.compare(), Observer.NONE);
+        LiveRun run = new LiveRun(twin).withShortcuts();
         prefix.forEach(run::take);
         Trace trace = new Trace(new ArrayList<>(), new ArrayList<>());
         for (int step = 0; step < ops.size() && !run.hasFailed(); step++) {
             run.take(ops.get(step));
             Divergence failure = run.divergence();
-            trace.answers().add(failure == null ? run.twin().result().text() : "a failure");
+            trace.results().add(failure == null ? run.twin().result().text() : "a failure");
             trace.states().add(failure == null ? kernel.designState().save() : new long[0]);
         }
         return trace;
@@ -169,39 +184,42 @@ final class DeclaredSymmetry {
         int[] newIds = randomRenaming(kind);
         boolean isIdentity = IntStream.range(0, newIds.length).allMatch(id -> newIds[id] == id);
         if (isIdentity) {
+            // There is only one valid numbering, so there is nothing to test.
             return false;
         }
         // The machine boots with process 0. To renumber it, process 0 forks a child with the new number and then exits.
         MmId first = MmId.of(0);
         List<Op> prefix =
                 kind == IdKinds.MM ? List.of(new Fork(first, MmId.of(newIds[0])), new Exit(first)) : List.of();
-        Trace renamed =
-                trace(prefix, ops.stream().map(op -> renamed(op, kind, newIds)).toList());
-        boolean stores = false;
-        int commonSteps = Math.min(original.answers().size(), renamed.answers().size());
+        List<Op> renamedOps = ops.stream().map(op -> renamed(op, kind, newIds)).toList();
+        Trace renamed = trace(prefix, renamedOps);
+        boolean statesDiffer = false;
+        int commonSteps = Math.min(original.results().size(), renamed.results().size());
         for (int step = 0; step < commonSteps; step++) {
-            String answer = original.answers().get(step);
-            String renamedAnswer = renamed.answers().get(step);
-            if (!answer.equals(renamedAnswer)) {
-                throw new BadInput("design " + design.name() + ": found " + renamedAnswer + " from "
-                        + OpText.of(renamed(ops.get(step), kind, newIds))
+            String result = original.results().get(step);
+            String renamedResult = renamed.results().get(step);
+            if (!result.equals(renamedResult)) {
+                throw new BadInput("design " + design.name() + ": found " + renamedResult + " from "
+                        + OpText.of(renamedOps.get(step))
                         + " once the " + KIND_NAMES.get(kind) + " are renamed, expected "
-                        + answer
+                        + result
                         + " as @Symmetric declares; remove that, or use --symmetry off");
             }
-            stores |=
+            statesDiffer |=
                     !Arrays.equals(original.states().get(step), renamed.states().get(step));
         }
-        return stores;
+        return statesDiffer;
     }
 
-    /** A random new number for each id of a kind. Large folios and swap devices are kept together. */
+    /** A random new number for each id of a kind, as an array from old ids to new ids. */
     private int[] randomRenaming(int kind) {
-        if (kind != IdKinds.MM && (bounds.order() > 0 || bounds.devices() > 1)) {
-            List<int[]> orders =
+        boolean hasLargeFoliosOrSeveralDevices = bounds.order() > 0 || bounds.devices() > 1;
+        if (kind != IdKinds.MM && hasLargeFoliosOrSeveralDevices) {
+            // The frames or slots of a large folio must stay together, and so must the slots of a device.
+            List<int[]> permutations =
                     kind == IdKinds.PAGE ? FolioPermutations.frames(bounds) : FolioPermutations.slots(bounds);
-            // The first permutation is the identity, which tests nothing.
-            return orders.get(orders.size() == 1 ? 0 : 1 + random.nextInt(orders.size() - 1));
+            // Avoid the first permutation, which is the identity and tests nothing.
+            return permutations.get(randomNonZeroBelow(permutations.size()));
         }
         int count = switch (kind) {
             case IdKinds.MM -> bounds.mms();
@@ -209,8 +227,13 @@ final class DeclaredSymmetry {
             default -> bounds.slots();
         };
         // Rotate the ids by a random distance.
-        int shift = count == 1 ? 0 : 1 + random.nextInt(count - 1);
+        int shift = randomNonZeroBelow(count);
         return IntStream.range(0, count).map(id -> (id + shift) % count).toArray();
+    }
+
+    /** A random number from 1 to {@code count - 1}; 0 if {@code count} is 1, which leaves no such number. */
+    private int randomNonZeroBelow(int count) {
+        return count == 1 ? 0 : 1 + random.nextInt(count - 1);
     }
 
     /** The operation with each argument of this kind of id replaced by its new number. */

@@ -25,7 +25,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * operations that never ran, races that never occurred, and properties whose preconditions never held. A
  * <em>preset</em> is the named configuration that was searched: the size of the machine and the enabled operations.
  *
- * @param outcome the engine's result
+ * <p>A <em>property</em> is a rule that the search checks. It is only tested where its <em>precondition</em> holds. A
+ * state can make <em>progress</em> if its calls can finish, and all memory can then be freed. A <em>rejection</em> is a
+ * reason for which the specification refuses an operation. The <em>design</em> is the implementation under test.
+ *
+ * @param question the settings of the search: its preset, its design, and which failures it wants to find
+ * @param outcome the raw result of the search engine: how it ended, and its counts
  * @param failing a shortest operation sequence that fails, or null if none was found. Only failures selected by
  *     {@link Question#wanted} count.
  * @param bytes peak memory use of the tables and queue
@@ -35,12 +40,14 @@ public record ExplorationResult(
         Question question, SearchResult outcome, @Nullable List<Op> failing, long bytes, long nanos) {
     /** Whether every reachable state was visited. */
     public boolean isExhausted() {
+        // The engine also reports EXHAUSTED if it ran out of states because those at the depth limit were not expanded.
         return outcome.status() == SearchResult.Status.EXHAUSTED && statesAtDepthLimit() == 0;
     }
 
     /** The kind of comparison with which a replay of {@link #failing} shows the failure. */
     public Compare compare() {
         SearchResult.Violation violation = outcome.violation();
+        // A replay sees a lack of progress only if it checks progress after each step.
         return violation != null && violation.ofProgress() ? Compare.PROGRESS : question.compare();
     }
 
@@ -52,7 +59,10 @@ public record ExplorationResult(
         return counter(CoverageCounters.liveness(property));
     }
 
-    /** The number of states for which {@link Descent} could not prove progress, so that it was checked directly. */
+    /**
+     * The number of states whose progress needed a search of its own, because the cheap proof ({@link Descent}) did not
+     * apply to them.
+     */
     public long progressSearched() {
         return counter(CoverageCounters.PROGRESS_SEARCHED);
     }
@@ -62,13 +72,17 @@ public record ExplorationResult(
         return counter(CoverageCounters.PROGRESS_UNDECIDED);
     }
 
-    /** Whether the {@link Liveness} properties are proven for every reachable state. */
+    /**
+     * Whether progress is proven for every reachable state. An ignored failure spoils the proof, because the search
+     * does not go on beyond a failing step.
+     */
     public boolean provesProgress() {
         return isExhausted() && unwanted() == 0 && progressUndecided() == 0;
     }
 
     /** The depth of the deepest state. */
     public int depth() {
+        // There is one level for each depth, starting with depth 0.
         return outcome.levels().size() - 1;
     }
 
@@ -82,7 +96,7 @@ public record ExplorationResult(
         return counter(CoverageCounters.CUT);
     }
 
-    /** The number of diverging steps that {@link Question#wanted} filtered out. */
+    /** The number of failing steps that were ignored, because the search wants to find another kind of failure. */
     public long unwanted() {
         return counter(CoverageCounters.UNWANTED);
     }
@@ -94,6 +108,7 @@ public record ExplorationResult(
 
     /** The names of the monitors (rules for hardware events) that were broken, but only ask for a human's review. */
     public List<String> forReview() {
+        // These monitors have consecutive counters, the first of which has the number REVIEWS.
         return IntStream.range(0, Monitors.FOR_REVIEW.size())
                 .filter(i -> counter(CoverageCounters.REVIEWS + i) > 0)
                 .mapToObj(i -> Monitors.FOR_REVIEW.get(i).name())
@@ -113,7 +128,10 @@ public record ExplorationResult(
         return isExhausted() && together() == 0 && !question.preset().features().isEmpty();
     }
 
-    /** The number of states that use the extra room of a widened preset: two pages in swap, or three processes. */
+    /**
+     * A <em>widened</em> preset has been enlarged to reach a goal, such as two pages in swap, or three processes. This
+     * is the number of states that meet the goal.
+     */
     public long wideStates() {
         return counter(CoverageCounters.WIDE);
     }
@@ -121,6 +139,7 @@ public record ExplorationResult(
     /** The conditions that the design declares with {@code @Sometimes}, and that hold in no state. */
     public List<String> conditionsNeverMet() {
         List<String> names = question.sometimes();
+        // The conditions have consecutive counters, the first of which has the number SOMETIMES.
         return names.stream()
                 .filter(name -> counter(CoverageCounters.SOMETIMES + names.indexOf(name)) == 0)
                 .toList();
@@ -133,8 +152,9 @@ public record ExplorationResult(
     /** Coverage counts by name: property preconditions, races, and the rejections that were given. */
     public Map<String, Long> coverageCounts() {
         Map<String, Long> counts = new TreeMap<>();
-        // The counters of preconditions and races come first, then those of rejections. STUCK is the first of the rest.
-        for (int i = 0; i < CoverageCounters.STUCK; i++) {
+        // The counters are numbered in this order: preconditions and races, then rejections, then STUCK and the rest.
+        int endOfRejections = CoverageCounters.STUCK;
+        for (int i = 0; i < endOfRejections; i++) {
             // Most pairs of an operation and a reason cannot occur, so rejections with a count of 0 are left out.
             boolean isRejection = i >= CoverageCounters.REJECTIONS;
             if (!isRejection || counter(i) > 0) {
@@ -147,7 +167,7 @@ public record ExplorationResult(
     /** The execution count of each operation in the preset. */
     public Map<String, Long> taken() {
         Map<String, Long> taken = new TreeMap<>();
-        eachAction((kind, op, count) -> taken.merge(kind.name(), count, Long::sum));
+        forEachAction((kind, op, count) -> taken.merge(kind.name(), count, Long::sum));
         return taken;
     }
 
@@ -160,10 +180,11 @@ public record ExplorationResult(
     public List<String> argumentsNeverTaken() {
         Set<String> neverTaken = Set.copyOf(operationsNeverTaken());
         Map<String, Long> taken = new TreeMap<>();
-        eachAction((kind, op, count) -> {
+        forEachAction((kind, op, count) -> {
             for (OpKind.Arg arg : kind.args()) {
                 if (!neverTaken.contains(kind.name())) {
-                    taken.merge(Preset.text(kind, arg, op), count, Long::sum);
+                    String argumentWithValue = Preset.text(kind, arg, op);
+                    taken.merge(argumentWithValue, count, Long::sum);
                 }
             }
         });
@@ -178,7 +199,8 @@ public record ExplorationResult(
     /** Properties whose precondition never held, so that they passed vacuously. */
     public List<String> preconditionsNeverMet() {
         Map<String, Long> counts = preconditions();
-        if (question.design() == null) {
+        boolean searchesSpecificationAlone = question.design() == null;
+        if (searchesSpecificationAlone) {
             // Hardware monitors need an implementation; the specification has no hardware.
             counts.keySet().removeAll(CoverageCounters.MONITORED);
         }
@@ -190,7 +212,10 @@ public record ExplorationResult(
         return withoutCount(CoverageCounters.ofRaces(outcome.counters()));
     }
 
-    /** The count of each declared rejection, keyed by operation and reason. */
+    /**
+     * Each operation declares the reasons for which it can be rejected. This counts how often each reason occurred, for
+     * the preset's operations. A key is the operation's name and the reason.
+     */
     public Map<String, Long> rejections() {
         Set<String> enabled = taken().keySet();
         Map<String, Long> counts = new LinkedHashMap<>();
@@ -228,10 +253,10 @@ public record ExplorationResult(
     }
 
     /**
-     * Visits each of the preset's operations, with each combination of arguments. The engine numbers them in this
-     * order, and calls them actions.
+     * Visits each <em>action</em>: an operation of the preset with one combination of arguments. The preset's alphabet
+     * lists the actions, and the engine numbers them in that order.
      */
-    private void eachAction(ActionVisitor visitor) {
+    private void forEachAction(ActionVisitor visitor) {
         List<List<Op>> opsByKind = question.preset().alphabet();
         int action = 0;
         for (int kind = 0; kind < opsByKind.size(); kind++) {

@@ -12,6 +12,7 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.op.compound.Raced;
 import java.nio.file.Files;
@@ -28,7 +29,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * places in the source to look at. Below them go the {@link #lines} that say how to replay the failure and how to keep
  * it as a test.
  *
- * <p>The advice depends on whose bug it is:
+ * <p>A counterexample ({@code cex}) is a stored failing run, and a <em>design</em> is the implementation that has
+ * failed. A <em>checkout</em> is a copy of pagetwin's source tree. The advice depends on whose bug it is:
  *
  * <ul>
  *   <li>a user's design: the lines of that design, from {@link DesignEvidence};
@@ -51,8 +53,10 @@ public final class FailureAdvice {
         boolean isLoadedByUser = !loadArguments(design).isEmpty();
         if (isLoadedByUser) {
             lines.add(replay(cex, design, file));
+            // LockstepContract is the test base class that replays the files of that directory.
             lines.add("to keep it as a test: copy it to src/test/counterexamples, and extend LockstepContract");
-        } else if (cex.bug() != null || hasKnownBug(design)) {
+        } else if (isSeededBug(cex) || hasKnownBug(design)) {
+            // The failure is expected, so it is not worth keeping as a test.
             lines.add(replay(cex, design, file));
         } else if (isBuiltIn(design)) {
             lines.add(replay(cex, design, file));
@@ -73,14 +77,14 @@ public final class FailureAdvice {
      * @param design the design that has failed, or null if it is not loaded
      */
     public static String replayCommand(Counterexample cex, @Nullable Design design, String file) {
-        String command =
-                launcher() + " " + (design == null ? "replay" : design.replayCommand()) + " " + shellQuoted(file);
+        String subcommand = design == null ? "replay" : design.replayCommand();
+        String command = launcher() + " " + subcommand + " " + shellQuoted(file);
         List<String> arguments = design == null ? List.of() : loadArguments(design);
         if (!arguments.isEmpty()) {
             String options = arguments.stream().map(FailureAdvice::shellQuoted).collect(Collectors.joining(" "));
-            return command + (cex.compare() == Compare.STATE ? " --strict " : " ") + options;
+            return command + (needsStrictOption(cex) ? " --strict " : " ") + options;
         }
-        boolean fileIdentifiesDesign = cex.bug() != null || (design != null && isBuiltIn(design));
+        boolean fileIdentifiesDesign = isSeededBug(cex) || (design != null && isBuiltIn(design));
         return fileIdentifiesDesign ? command : command + "  # add the options that choose " + cex.design();
     }
 
@@ -94,7 +98,7 @@ public final class FailureAdvice {
         if (!isBuiltIn(design) || design == Designs.reference()) {
             return command;
         }
-        return command + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design "
+        return command + (needsStrictOption(cex) ? " --strict" : "") + " --design "
                 + shellQuoted(design.name());
     }
 
@@ -107,14 +111,16 @@ public final class FailureAdvice {
     }
 
     /**
-     * The lines that follow the failure's sentence: what the run shows about places in the source. There are none for a
-     * seeded bug, whose place is known, or for a design in C, which reports such places itself.
+     * The lines to print above the steps, which name the places in the source that have to do with the failure. There
+     * are none for a seeded bug, whose place is known, or for a design in C, which reports such places itself.
      */
     public static List<String> evidence(Counterexample cex, RecordedRun recording, Design design) {
         Divergence failure = cex.divergence();
         List<String> lines = new ArrayList<>();
-        // The evidence for a user's design comes from its recorded hook calls, so these calls must be traceable.
-        if (design.probe().tracesCalls() && !isBuiltIn(design)) {
+        // The evidence for a user's design comes from the recorded calls of its hooks (the methods that the kernel
+        // calls). The design's probe says whether these calls can be recorded.
+        boolean isTraceableUserDesign = design.probe().tracesCalls() && !isBuiltIn(design);
+        if (isTraceableUserDesign) {
             if (CrashPlace.isInDesign(failure)) {
                 return thrownAt(failure);
             }
@@ -129,13 +135,24 @@ public final class FailureAdvice {
         return lines;
     }
 
-    /** Whether a built-in design has failed without a seeded bug. */
-    private static boolean isBugInBuiltInDesign(Counterexample cex, Design design) {
-        return cex.bug() == null && isBuiltIn(design);
+    private static boolean isSeededBug(Counterexample cex) {
+        return cex.bug() != null;
     }
 
+    /** Whether the failure was found by comparing whole states, which a replay must ask for with {@code --strict}. */
+    private static boolean needsStrictOption(Counterexample cex) {
+        return cex.compare() == Compare.STATE;
+    }
+
+    /** Whether a built-in design has failed without a seeded bug. */
+    private static boolean isBugInBuiltInDesign(Counterexample cex, Design design) {
+        return !isSeededBug(cex) && isBuiltIn(design);
+    }
+
+    /** The class of the failing operation. If the operation is wrapped in a race, this is the class inside. */
     private static Class<?> lastOperation(Counterexample cex) {
-        return Raced.without(cex.ops().get(cex.ops().size() - 1)).getClass();
+        Op last = cex.ops().get(cex.ops().size() - 1);
+        return Raced.without(last).getClass();
     }
 
     /** For a built-in design, names the file that specifies the failing step and the files of the arch code. */
@@ -163,13 +180,13 @@ public final class FailureAdvice {
         return List.of((place.isEndlessLoop() ? "stopped at " : "thrown at ") + place.location());
     }
 
+    /** Whether the design ships with pagetwin, either for users to choose or for pagetwin's own test suite. */
     private static boolean isBuiltIn(Design design) {
         return Designs.ALL.contains(design) || SuiteDesigns.contains(design);
     }
 
     /**
-     * Whether the design models a published design with known bugs. Its failure is expected, so it is not worth keeping
-     * as a regression test.
+     * Whether the design models a published design with known bugs. The list of seeded bugs includes those bugs.
      */
     private static boolean hasKnownBug(Design design) {
         return Designs.ALL.contains(design) && SeededBugs.ALL.stream().anyMatch(bug -> bug.design() == design);
@@ -178,6 +195,8 @@ public final class FailureAdvice {
     /** The source files of the architecture code that a built-in design runs, relative to the top of a checkout. */
     public static List<String> archCode(Design design, Bounds bounds) {
         Set<Class<?>> classes = new LinkedHashSet<>(design.origin().classes());
+        // Boot a kernel to learn which classes it uses. A nested class is in the file of its top-level class (nest
+        // host).
         design.boot(bounds).archClasses().forEach(type -> classes.add(type.getNestHost()));
         return classes.stream().map(FailureAdvice::sourceOf).toList();
     }
@@ -194,17 +213,19 @@ public final class FailureAdvice {
         if (operation == Bulk.Snapshot.class) {
             return sourceOf(Kernel.class);
         }
-        String directory = Bulk.class.isAssignableFrom(operation) ? "bulk/" : "path/" + chapterOf(operation) + "/";
+        // A bulk operation is a whole system call on a range of pages. These have a directory of their own.
+        boolean isBulk = Bulk.class.isAssignableFrom(operation);
+        String directory = isBulk ? "bulk/" : "path/" + subpackageOf(operation) + "/";
         return "impl/src/main/java/dev/pagetwin/impl/" + directory + fileOf(operation);
     }
 
-    /** The file with the rule of an operation, relative to the top of a checkout. */
+    /** The file of the specification that defines an operation, relative to the top of a checkout. */
     public static String ruleOf(Class<?> operation) {
         return "spec/src/main/java/" + operation.getNestHost().getName().replace('.', '/') + ".java";
     }
 
     /** The last part of the operation's package, which has the same name in {@code spec/op} and {@code impl/path}. */
-    private static String chapterOf(Class<?> operation) {
+    private static String subpackageOf(Class<?> operation) {
         String packageName = operation.getPackageName();
         return packageName.substring(packageName.lastIndexOf('.') + 1);
     }
@@ -214,8 +235,8 @@ public final class FailureAdvice {
     }
 
     /**
-     * The path of the launcher of this checkout or archive. A {@code pagetwin} on the PATH may be missing, or may be
-     * another build.
+     * Searches upwards from pagetwin's directory for the {@link #LAUNCHER}, and returns its quoted path. The bare
+     * command {@code pagetwin} is only a fallback, because it may be missing from the PATH, or may be another build.
      */
     private static String launcher() {
         Path start = Path.of(System.getProperty("pagetwin.root", "")).toAbsolutePath();

@@ -24,18 +24,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>explained</em> if the core allows all these steps, and if the core's page tables equal the kernel's after each
  * step.
  *
+ * <p>The core has only one bit that the hardware sets, and calls it dirty. It stands for the dirty bit or the young bit
+ * of the kernel, as chosen by the {@link ContpteStates}.
+ *
  * <ul>
  *   <li>A block of PTEs is <em>folded</em> if they have {@code PTE_CONT}. The kernel rewrites such a block in a loop,
  *       which is one step of the core.
  *   <li>The core <em>holds</em> a PTE value between clearing or building it and setting it, as the kernel does in a
  *       local variable. A value that is not set again is released.
- *   <li>A dirty bit that the kernel or hardware has set becomes a {@code store} step. A store by another CPU shows as a
- *       dirty bit in the old value of the next write to that PTE. The core's PTE is then dirty too. If the kernel later
- *       drops the bit, the two PTEs differ.
+ *   <li>A store to a page is not translated directly. Instead, when a PTE of the kernel is seen to be dirty, the core
+ *       takes a {@code store} step, which makes its own PTE dirty too. If the kernel later loses the bit, the two PTEs
+ *       differ, and the operation is not explained.
  * </ul>
  */
 public final class ContpteExplainer {
-    /** A write to a PTE. An invalid PTE is null. */
+    /** A write to a PTE, with the old value ({@code was}) and the new value ({@code now}). An invalid PTE is null. */
     private record Write(
             Address address, @Nullable Pte was, @Nullable Pte now) {
         boolean isOfFoldedBlock() {
@@ -44,7 +47,7 @@ public final class ContpteExplainer {
     }
 
     /** Translates the kernel's addresses and PTEs into those of the core. */
-    private final ContpteStates states;
+    private final ContpteStates translator;
 
     private final ContpteBlocks core;
 
@@ -64,15 +67,18 @@ public final class ContpteExplainer {
      * @param before the valid PTEs before the operation
      * @param takenSteps is given the name of each step
      */
-    public ContpteExplainer(ContpteStates states, Map<Address, Pte> before, Op op, Consumer<String> takenSteps) {
-        this.states = states;
-        this.core = states.coreWith(before);
-        this.mayClean = states.mayClean(op);
+    public ContpteExplainer(ContpteStates translator, Map<Address, Pte> before, Op op, Consumer<String> takenSteps) {
+        this.translator = translator;
+        this.core = translator.coreWith(before);
+        this.mayClean = translator.mayClean(op);
         this.takenSteps = takenSteps;
         this.kernelPtes = new HashMap<>(before);
     }
 
-    /** Whether the core allows these events, and ends with the kernel's present page tables and no flush owed. */
+    /**
+     * Whether the core allows these events. In the end, the core must also have the same page tables as the kernel has
+     * now, and must not be waiting for any TLB flush.
+     */
     public boolean explains(List<HardwareEvent> events) {
         try {
             for (HardwareEvent event : events) {
@@ -91,27 +97,28 @@ public final class ContpteExplainer {
                 take("release", core::release, address);
             }
             boolean isComplete = pendingWrites.isEmpty() && core.unflushed().isEmpty();
-            return isComplete && matchesAfterStores(states.ptes());
+            return isComplete && matchesAfterStores(translator.ptes());
         } catch (StepDisabled forbidden) {
             return false;
         }
     }
 
     /**
-     * Translates a TLB flush. It counts only if it reaches all CPUs and devices, and is not in the middle of a block.
+     * Translates a TLB flush. The flush is ignored if it misses the TLB of some CPU or device (an <em>agent</em>). It
+     * is also ignored if the kernel has written only a part of a folded block so far.
      */
     private void flush(Flushed flush) {
         boolean reachesAllTlbs = flush.agents().size() == Agent.values().length;
         if (pendingWrites.isEmpty() && reachesAllTlbs) {
             for (int va = flush.first().index(); va <= flush.last().index(); va++) {
-                take("flush", core::flush, states.address(flush.mm().index(), va));
+                take("flush", core::flush, translator.address(flush.mm().index(), va));
             }
         }
     }
 
     /** Translates a PTE write, or keeps it until its block is complete. Returns whether the core still matches. */
     private boolean explainWrite(PteWritten written) {
-        Address address = states.address(written.mm().index(), written.va().index());
+        Address address = translator.address(written.mm().index(), written.va().index());
         Pte now = pteOrNull(written.now());
         if (now == null) {
             kernelPtes.remove(address);
@@ -119,7 +126,7 @@ public final class ContpteExplainer {
             kernelPtes.put(address, now);
         }
         pendingWrites.add(new Write(address, pteOrNull(written.was()), now));
-        boolean isBlockIncomplete = pendingWrites.get(0).isOfFoldedBlock() && pendingWrites.size() < states.blockSize();
+        boolean isBlockIncomplete = pendingWrites.get(0).isOfFoldedBlock() && pendingWrites.size() < translator.blockSize();
         if (isBlockIncomplete) {
             return true;
         }
@@ -128,8 +135,12 @@ public final class ContpteExplainer {
         return matchesAfterStores(kernelPtes);
     }
 
-    /** Takes the step for one write, or for all writes to a folded block. The first write tells which step it is. */
+    /**
+     * Takes the core's steps for one write, or for all writes to a folded block. The writes to a block are assumed to
+     * be alike, so the first write decides whether the PTEs are cleared, set or given other permissions.
+     */
     private void takeWrites(List<Write> writes) {
+        // A racing store of another CPU shows only as a dirty bit in the old value of a write.
         for (Write write : writes) {
             storeIfDirty(write.address(), write.was());
         }
@@ -142,8 +153,9 @@ public final class ContpteExplainer {
             writes.forEach(this::holdPteFor);
             set(address, now.cont());
         } else if (was != null && now != null && was.prot() != now.prot()) {
-            take("protect", at -> core.protect(at, now.prot()), address);
+            take("protect", target -> core.protect(target, now.prot()), address);
         }
+        // Only some operations may clear a dirty bit. For any other, the core stays dirty, and the comparison fails.
         if (mayClean && now != null && !now.dirty()) {
             take("clean", core::clean, address);
         }
@@ -166,9 +178,9 @@ public final class ContpteExplainer {
     }
 
     /**
-     * Makes the core hold the value that a write is about to set. If this operation has cleared a PTE of the same page,
-     * the core keeps the cleared value, with its dirty bit. So if the kernel has lost that bit, the core's PTE and the
-     * kernel's PTE differ.
+     * Makes the core hold the value that a write is about to set. If this operation has cleared a PTE of the same page
+     * at this address, the core reuses that old value with its dirty bit. So if the kernel has lost that bit, the
+     * core's PTE and the kernel's PTE differ.
      */
     private void holdPteFor(Write write) {
         Address address = write.address();
@@ -179,13 +191,15 @@ public final class ContpteExplainer {
         Pte cleared = core.held().get(address);
         if (cleared == null || !cleared.page().equals(wanted.page())) {
             if (cleared != null) {
+                // The value that is held for this address maps another page, so it is of no use.
                 take("release", core::release, address);
             }
             moveOrBuild(address, wanted);
         }
+        // A reused or moved value may still have its old permissions.
         Pte held = core.held().get(address);
         if (held != null && held.prot() != wanted.prot()) {
-            take("modify", at -> core.modify(at, wanted.prot()), address);
+            take("modify", target -> core.modify(target, wanted.prot()), address);
         }
     }
 
@@ -197,12 +211,12 @@ public final class ContpteExplainer {
                 return;
             }
         }
-        take("build", at -> core.build(at, wanted.page(), wanted.prot()), address);
+        take("build", target -> core.build(target, wanted.page(), wanted.prot()), address);
     }
 
     /**
-     * Takes a store for each dirty bit that only the kernel's PTEs have, and returns whether the core then has the same
-     * PTEs. So the kernel may have more dirty bits than the core, but not fewer.
+     * Compares the core's PTEs with the given PTEs of the kernel. Before that, the core takes a store for each dirty
+     * bit that only the kernel has. So the kernel may have more dirty bits than the core, but not fewer.
      */
     private boolean matchesAfterStores(Map<Address, Pte> ptes) {
         ptes.forEach(this::storeIfDirty);
@@ -221,15 +235,19 @@ public final class ContpteExplainer {
     private void storeIfDirty(Address address, @Nullable Pte inKernel) {
         Pte inCore = core.ptes().get(address);
         if (inKernel != null && inKernel.dirty() && inCore != null && !inCore.dirty()) {
-            take("store", at -> core.store(at, at), address);
+            // The two arguments are the address that is written, and the address of the PTE that gets the dirty bit.
+            take("store", target -> core.store(target, target), address);
         }
     }
 
     private @Nullable Pte pteOrNull(@Nullable Translation translation) {
-        return translation == null ? null : states.pte(translation);
+        return translation == null ? null : translator.pte(translation);
     }
 
-    /** Takes a step of the core and reports its name. The core throws {@link StepDisabled} if it forbids the step. */
+    /**
+     * Applies a step of the core to an address, and reports the step's name. The core throws {@link StepDisabled} if it
+     * forbids the step.
+     */
     private void take(String name, Consumer<Address> step, Address address) {
         step.accept(address);
         takenSteps.accept(name);

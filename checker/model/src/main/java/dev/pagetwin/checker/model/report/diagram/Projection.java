@@ -20,9 +20,10 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A state of the machine as the diagrams see it. Each PTE, page, swap slot and block is reduced to the box that it is
- * in, which is a {@link DiagramState}. An object has taken an {@link Arrow} in a step if its box differs between the
- * projections before and after.
+ * Places each object of a machine's state in a state diagram. There is a diagram for each kind of object: PTEs, pages,
+ * swap slots, blocks of tag storage and so on. A diagram consists of boxes and arrows, and a box is a
+ * {@link DiagramState}, such as "this PTE is a swap entry". A projection holds the current box of each object. An
+ * object has taken an {@link Arrow} in a step if its box differs between the projections before and after.
  */
 public final class Projection {
     /**
@@ -58,14 +59,15 @@ public final class Projection {
     /**
      * Projects a machine with contpte onto every diagram.
      *
-     * @param rawPtes the implementation's PTEs, by process and address, such as {@code "A v0"}
+     * @param rawPtes the bits of the implementation's PTEs. A key such as {@code "A v0"} means address 0 of process A
      */
     public static Projection of(Machine m, Map<String, Long> rawPtes) {
         Projection projection = of(m);
-        int size = m.bounds().cont();
+        int blockPtes = m.bounds().cont();
         for (MmId mm : m.bounds().mmIds()) {
-            for (int first = 0; first + size <= m.bounds().vas(); first += size) {
-                projection.states.add(contpteState(m, mm, m.bounds().vaIds().subList(first, first + size), rawPtes));
+            for (int first = 0; first + blockPtes <= m.bounds().vas(); first += blockPtes) {
+                List<Va> block = m.bounds().vaIds().subList(first, first + blockPtes);
+                projection.states.add(contpteState(m, mm, block, rawPtes));
             }
         }
         return projection;
@@ -76,19 +78,25 @@ public final class Projection {
         // A RecordedRun.Frame is the snapshot after one step, and not a page frame.
         RecordedRun.Frame frame = run.frames().get(step);
         Machine m = frame.spec().machine();
-        return m.bounds().cont() > 0 ? of(m, frame.implOnly().words()) : of(m);
+        boolean hasContpte = m.bounds().cont() > 0;
+        return hasContpte ? of(m, rawPtesOf(frame)) : of(m);
+    }
+
+    /** The bits of each PTE, which only the implementation has. */
+    private static Map<String, Long> rawPtesOf(RecordedRun.Frame frame) {
+        return frame.implOnly().words();
     }
 
     /** Whether the implementation has set {@code PTE_CONT} in some, but not all, PTEs of an address's contpte block. */
     public static boolean isTorn(RecordedRun.Frame frame, MmId mm, Va va) {
-        int size = frame.spec().machine().bounds().cont();
+        int blockPtes = frame.spec().machine().bounds().cont();
         // The size of a block is a power of two, so this rounds down to the start of the block.
-        int first = va.index() & -size;
-        long marked = IntStream.range(first, first + size)
-                .mapToLong(index -> frame.implOnly().words().getOrDefault(mm + " v" + index, PteCodec.NONE))
+        int first = va.index() & -blockPtes;
+        long ptesWithCont = IntStream.range(first, first + blockPtes)
+                .mapToLong(index -> rawPtesOf(frame).getOrDefault(mm + " v" + index, PteCodec.NONE))
                 .filter(PteCodec::isCont)
                 .count();
-        return marked > 0 && marked < size;
+        return ptesWithCont > 0 && ptesWithCont < blockPtes;
     }
 
     /** The arrow of each object whose state differs in {@code after}, a machine of the same size. */
@@ -139,6 +147,7 @@ public final class Projection {
         if (pte instanceof Pte.Present present) {
             return placeOfTags(m, present.page(), m.slotOf(present.page()));
         }
+        // A swap-in fault is about to set the PTE, so the address's page is the page of that fault.
         if (m.mm(mm).call() instanceof Call.Installing fault && fault.va().equals(va)) {
             return placeOfTags(m, fault.page(), m.slotOf(fault.page()));
         }
@@ -174,6 +183,7 @@ public final class Projection {
         }
         // users() counts the swap entries that refer to the slot.
         if (m.users(slot) == 0) {
+            // No swap entry is left, so only a page keeps the slot in use.
             return DiagramState.SLOT_PAGE;
         }
         // The slot has swap entries. It may also be held by a page in the swap cache, or by a fault that bypasses the
@@ -186,6 +196,7 @@ public final class Projection {
         if (!m.tagStore().saved().has(slot)) {
             return DiagramState.SAVED_NONE;
         }
+        // The box depends on the number of swap entries for the slot.
         return switch (m.users(slot)) {
             case 0 -> DiagramState.SAVED_CACHED;
             case 1 -> DiagramState.SAVED_ONE;
@@ -193,11 +204,16 @@ public final class Projection {
         };
     }
 
+    /**
+     * The box of a block of dynamic tag storage, which may hold tags or ordinary data. {@code block} is its first
+     * frame.
+     */
     private static DiagramState tagStorageState(Machine m, Pfn block) {
         boolean holdsTagsOfSomePage = !m.users(block).isEmpty();
         if (holdsTagsOfSomePage) {
             return DiagramState.BLOCK_TAGS;
         }
+        // A claimed block is being taken for tags, but holds none yet.
         if (m.claimed(block)) {
             return DiagramState.BLOCK_CLAIMED;
         }

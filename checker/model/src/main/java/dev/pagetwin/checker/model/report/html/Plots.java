@@ -11,8 +11,9 @@ import java.util.function.ToDoubleFunction;
  * Draws the charts of the HTML reports. Each method returns the text of an SVG image, whose {@code label} describes it
  * to screen readers.
  *
- * <p>The first argument of each {@link Svg} method is a CSS class, or empty. In {@code svg.text}, "start", "middle" or
- * "end" says which part of the text lies at the given position.
+ * <p>The first argument of each {@link Svg} method is a CSS class, or empty. The class "dim" is for less important
+ * text, "bar-a" for a filled bar, and "bar-b" for an outline. The last argument of {@code svg.rect} is a tooltip. In
+ * {@code svg.text}, "start", "middle" or "end" says which part of the text lies at the given position.
  */
 public final class Plots {
     // All sizes are in pixels. Bar charts:
@@ -87,11 +88,11 @@ public final class Plots {
     static String bars(String label, Map<String, Long> values) {
         Svg svg = new Svg(NAMES_WIDTH + LONGEST_BAR + VALUE_WIDTH, heightOfRows(values.size()), label);
         long highest = values.values().stream().mapToLong(Long::longValue).max().orElse(1);
-        double max = Math.log10(1 + highest);
+        double logOfHighest = logScale(highest);
         double top = PADDING;
         for (Map.Entry<String, Long> row : values.entrySet()) {
             long value = row.getValue();
-            double width = max == 0 ? 0 : LONGEST_BAR * Math.log10(1 + value) / max;
+            double width = logOfHighest == 0 ? 0 : LONGEST_BAR * logScale(value) / logOfHighest;
             double baseline = top + TEXT_HEIGHT;
             svg.text("", NAMES_WIDTH - NAME_GAP, baseline, "end", row.getKey());
             svg.rect("bar-a", NAMES_WIDTH, top + PADDING, width, BAR_HEIGHT, row.getKey() + ": " + grouped(value));
@@ -110,23 +111,28 @@ public final class Plots {
                 .mapToLong(pair -> Math.max(pair.before(), pair.after()))
                 .max()
                 .orElse(1);
-        double scale = LONGEST_BAR / Math.log10(1 + Math.max(1, highest));
+        double scale = LONGEST_BAR / logScale(Math.max(1, highest));
         Svg svg = new Svg(NAMES_WIDTH + LONGEST_BAR + PAIR_OF_VALUES_WIDTH, heightOfRows(values.size()), label);
         double top = PADDING;
         for (Map.Entry<String, BeforeAndAfter> row : values.entrySet()) {
             String name = row.getKey();
             BeforeAndAfter pair = row.getValue();
-            double outline = scale * Math.log10(1 + pair.before());
-            double filled = scale * Math.log10(1 + pair.after());
+            double outlineWidth = scale * logScale(pair.before());
+            double filledWidth = scale * logScale(pair.after());
             double baseline = top + TEXT_HEIGHT;
             svg.text("", NAMES_WIDTH - NAME_GAP, baseline, "end", name);
-            svg.rect("bar-a", NAMES_WIDTH, top + PADDING, filled, BAR_HEIGHT, name + ": " + grouped(pair.after()));
-            svg.rect("bar-b", NAMES_WIDTH, top + PADDING, outline, BAR_HEIGHT, "");
+            svg.rect("bar-a", NAMES_WIDTH, top + PADDING, filledWidth, BAR_HEIGHT, name + ": " + grouped(pair.after()));
+            svg.rect("bar-b", NAMES_WIDTH, top + PADDING, outlineWidth, BAR_HEIGHT, "");
             String valueText = grouped(pair.before()) + " → " + grouped(pair.after());
-            svg.text("dim", NAMES_WIDTH + Math.max(outline, filled) + VALUE_GAP, baseline, "start", valueText);
+            svg.text("dim", NAMES_WIDTH + Math.max(outlineWidth, filledWidth) + VALUE_GAP, baseline, "start", valueText);
             top += ROW_HEIGHT;
         }
         return svg.done();
+    }
+
+    /** The logarithm by which bars are scaled. Adding 1 gives the value 0 a bar of length 0. */
+    private static double logScale(long value) {
+        return Math.log10(value + 1);
     }
 
     private static double heightOfRows(int rows) {
@@ -187,22 +193,28 @@ public final class Plots {
         svg.line("axis", CHART_LEFT, CHART_TOP, CHART_LEFT, bottom);
         svg.line("axis", CHART_LEFT, bottom, right, bottom);
 
+        // The labels of the y axis.
         svg.text("dim", CHART_LEFT - NAME_GAP, CHART_TOP + 8, "end", grouped(Math.round(maxY)));
         svg.text("dim", CHART_LEFT - NAME_GAP, bottom, "end", "0");
         svg.text("dim", CHART_LEFT + 4, CHART_TOP - 4, "start", yTitle);
 
+        // The labels of the x axis.
         svg.text("dim", right, bottom + 14, "end", Svg.number(maxX));
         svg.text("dim", CHART_LEFT, bottom + 14, "middle", "0");
         svg.text("dim", CHART_LEFT + CHART_WIDTH / 2, bottom + 28, "middle", xTitle);
     }
 
-    /** Writes the name of a curve beside its end, or in the next free row of text above. */
+    /**
+     * Writes the name of a curve beside its end. So that names do not cover each other, the chart is divided into rows
+     * of one text height. If the row at the curve's end has a name already, the name moves up to a free row.
+     */
     private static void drawName(Svg svg, String name, Point end, Set<Long> usedTextRows) {
         long y = Math.round(end.y());
         while (usedTextRows.contains(y / TEXT_HEIGHT)) {
             y -= TEXT_HEIGHT;
         }
         usedTextRows.add(y / TEXT_HEIGHT);
+        // The small offsets move the text clear of the curve, and centre it on the curve's end.
         svg.text("", end.x() + 4, y + 3, "start", name);
     }
 

@@ -23,8 +23,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>It leaves out details in which the two may differ: the numbers of frames and slots, data and tag values, and young
  * bits. {@code PTE_CONT} and the dirty bits are there only if the caller adds them.
  *
- * @param mapcount the PTEs of all processes that map the same page; 0 unless this PTE maps a normal page
- * @param swapCount the swap entries of all processes for the page's slot; 0 if it has no slot
+ * @param pte the kind of entry in the page table
+ * @param folio the kind of folio that holds the content
+ * @param mapcount the number of PTEs of all processes that map the same page; 0 unless this PTE maps a normal page
+ * @param swapCount the number of swap entries of all processes for the page's slot; 0 if it has no slot
  */
 public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcount, int swapCount) {
     /** An address with no PTE and no page. */
@@ -77,7 +79,10 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
         SWAP_CACHE("swap-cache"),
         /** Tags are saved for the page's slot. */
         SAVED_TAGS("saved-tags"),
-        /** The PTE is part of a contpte block. Only an implementation can tell. */
+        /**
+         * The PTE is part of a contpte block. The specification has no such bit, so only an implementation sets this
+         * flag.
+         */
         CONT("PTE_CONT"),
         /** {@code pte_dirty}, which holds for a whole contpte block if it holds for one of its PTEs. */
         DIRTY_PTE("dirty-pte"),
@@ -117,28 +122,31 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
         Pte pte = m.mm(mm).ptes().get(va);
         boolean isPmdMapped = m.mm(mm).leafOf(va) != null;
         if (pte instanceof Pte.Present present) {
-            return mapped(m, present).with(Flag.PMD, isPmdMapped);
+            return ofPresentPte(m, present).with(Flag.PMD, isPmdMapped);
         }
         if (pte instanceof Pte.Zero zero) {
             return of(Entry.of(zero.prot()), Backing.ZERO_PAGE).with(Flag.TAGGED_PTE, zero.tagged() && zero.readable());
         }
         if (pte instanceof Pte.Swap swap) {
-            return absent(Entry.SWAP_ENTRY, /* resident= */ m.cachedAt(swap.slot()) != null)
+            boolean isInSwapCache = m.cachedAt(swap.slot()) != null;
+            return absent(Entry.SWAP_ENTRY, /* resident= */ isInSwapCache)
                     .with(Flag.EXCLUSIVE, swap.exclusive())
                     .withSlot(m, swap.slot());
         }
         if (pte instanceof Pte.Migration migration) {
+            // Only an anonymous page can be exclusive. A shmem page is recognised by its file offset.
             boolean isAnonymous = m.offset(mm, va) == null;
             boolean exclusive = migration.exclusive() && isAnonymous;
             return absent(Entry.MIGRATION_ENTRY, /* resident= */ true)
                     .with(Flag.EXCLUSIVE, exclusive)
                     .with(Flag.PMD, isPmdMapped);
         }
+        // There is no PTE. If the address maps shmem, it has a file offset, and its page may still be in memory.
         Offset offset = m.offset(mm, va);
-        return absent(Entry.NO_PTE, offset != null && isResident(m, offset));
+        return absent(Entry.NO_PTE, /* resident= */ offset != null && isResident(m, offset));
     }
 
-    private static AbstractPage mapped(Machine m, Pte.Present pte) {
+    private static AbstractPage ofPresentPte(Machine m, Pte.Present pte) {
         Pfn page = pte.page();
         Folio folio = m.folio(page);
         Backing anonymous = folio.lazyFree() ? Backing.LAZYFREE : Backing.ANON;
@@ -152,11 +160,13 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
                 .withSlot(m, m.slotOf(page));
     }
 
+    /** Whether the shmem page at this offset is in the page cache or in the swap cache. */
     private static boolean isResident(Machine m, Offset offset) {
         SlotId slot = m.file().swapped(offset);
         return m.file().resident(offset) != null || (slot != null && m.cachedAt(slot) != null);
     }
 
+    /** This page with the swap count and saved tags that a slot has in the model; unchanged if the slot is null. */
     private AbstractPage withSlot(Machine m, @Nullable SlotId slot) {
         if (slot == null) {
             return this;
@@ -179,9 +189,11 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
         if (has(flag) == value) {
             return this;
         }
-        Set<Flag> changed = EnumSet.of(flag);
+        Set<Flag> changed = EnumSet.noneOf(Flag.class);
         changed.addAll(flags);
-        if (!value) {
+        if (value) {
+            changed.add(flag);
+        } else {
             changed.remove(flag);
         }
         return new AbstractPage(pte, folio, changed, mapcount, swapCount);
@@ -191,7 +203,7 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
     public AbstractPage without(Set<Flag> cleared) {
         AbstractPage page = this;
         for (Flag flag : cleared) {
-            page = page.with(flag, false);
+            page = page.with(flag, /* value= */ false);
         }
         return page;
     }

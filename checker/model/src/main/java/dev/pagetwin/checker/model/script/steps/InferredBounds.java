@@ -18,13 +18,23 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Chooses the size of the model machine for a {@link StepFile} that names no preset. The machine must hold everything
- * that the steps name or allocate. For example, a step with {@code mm=B va=v3} needs two processes and four virtual
- * pages.
+ * Chooses the size of the model machine for a {@link StepFile} (a file of hand-written steps) that does not name a
+ * predefined machine. The machine must hold everything that the steps name or allocate. For example, a step with
+ * {@code mm=B va=v3} needs two processes and four virtual pages.
  *
- * <p>The sizes are kept in a map under their names on a {@code bounds} line, such as {@code mms}, {@code vas},
- * {@code pages} and {@code slots}. {@link #of} raises them in stages: for the arguments that steps give, for the file's
- * own settings, for the arguments that steps omit, and for {@code finish}. Then it rounds them up to whole folios.
+ * <p>The sizes are kept in a map under the names that they have on a file's {@code bounds} line:
+ *
+ * <ul>
+ *   <li>{@code mms}, {@code vas}, {@code pages}, {@code slots} and {@code devices} count the processes, the virtual
+ *       pages of each process, the frames, the swap slots and the swap devices;
+ *   <li>{@code granules} counts the tags in a page, and {@code offsets} the pages of the shmem file;
+ *   <li>{@code tags} and {@code data} count the distinct values of a tag and of a page's data;
+ *   <li>{@code order} is the largest folio order, and {@code cont} the number of PTEs in a contpte block.
+ * </ul>
+ *
+ * <p>{@link #of} raises the sizes in stages: for the arguments that steps give, for the file's own settings, for the
+ * arguments that steps omit, and for a {@code finish} line, which finishes the calls in progress. Then it rounds the
+ * sizes up to whole folios.
  */
 final class InferredBounds {
     /** The largest machine that a step file can describe. */
@@ -51,6 +61,9 @@ final class InferredBounds {
 
     /** The groups of operations (paths) that need large folios. */
     private static final Set<String> LARGE_PATHS = Set.of("large", "large-swap-in", "pmd", "collapse", "split");
+
+    /** What {@link #sizeNameOf} returns for an argument that no size limits. */
+    private static final String NO_SIZE = "";
 
     private final Map<String, Integer> sizes = new HashMap<>();
 
@@ -115,19 +128,22 @@ final class InferredBounds {
      * Rounds the sizes up to whole folios and contpte blocks, with an equal number of slots on each swap device.
      */
     private void roundUpAll() {
-        int block = Math.max(folioPages(), sizes.getOrDefault("cont", 1));
+        // Both a folio and a contpte block must fit a whole number of times.
+        int alignment = Math.max(folioPages(), sizes.getOrDefault("cont", 1));
         int devices = sizes.getOrDefault("devices", 1);
-        roundUp("mms", 1, LARGEST.mms());
-        roundUp("vas", block, LARGEST.vas());
-        roundUp("pages", block, LARGEST.pages());
+        // With a unit of 1, this only caps the number of processes.
+        roundUp("mms", /* unit= */ 1, LARGEST.mms());
+        roundUp("vas", alignment, LARGEST.vas());
+        roundUp("pages", alignment, LARGEST.pages());
         roundUp("slots", devices * folioPages(), LARGEST.slots());
-        // One device is the default, which a bounds line omits.
+        // Remove the entry if its value is 1. One device is the default, which a bounds line omits.
         sizes.remove("devices", 1);
     }
 
     private void includeSetting(Map<String, Word> settings, String name, int max) throws CexException {
         Word given = settings.get(name);
         if (given != null) {
+            // Parse the word as a number from 1 to max.
             sizes.put(name, given.number(1, max));
         }
     }
@@ -138,20 +154,20 @@ final class InferredBounds {
             raiseTo("order", 1);
         }
         if (step.kind().type() == TagRange.class) {
-            // With fewer granules, some of the parts of a page that this operation can tag would be the same.
+            // This operation tags one of several named parts of a page. The parts differ only with enough granules.
             raiseTo("granules", 4);
         }
-        int length = length(step);
+        int length = rangeLength(step);
         for (OpKind.Arg arg : step.kind().args()) {
             int value = givenNumber(step, arg);
             String size = sizeNameOf(arg);
             switch (size) {
-                // No size limits this argument.
-                case "" -> {}
-                // Each object of a tagged heap takes at least one granule.
+                case NO_SIZE -> {}
+                // This argument divides a page into objects, each with its own tag. So each needs a granule.
                 case "objects" -> raiseTo("granules", value);
-                // The whole range must fit.
+                // The value is the start of a range, and the whole range must fit.
                 case "vas", "offsets" -> raiseTo(size, value + length);
+                // An operation with an order works on large folios, which have at least order 1.
                 case "order" -> raiseTo(size, Math.max(1, value));
                 // Ids and values count from 0.
                 default -> raiseTo(size, value + 1);
@@ -166,9 +182,11 @@ final class InferredBounds {
                 continue;
             }
             if (arg.type() == Pfn.class || arg.type() == SlotId.class) {
+                // The step may allocate frames or slots for a whole folio.
                 increase(sizeNameOf(arg), folioPages());
             } else if (arg.name().equals("child") || arg.name().equals("to")) {
-                increase(sizeNameOf(arg), length(step));
+                // A fork needs one more process, since its length is 1. An mremap needs addresses for its whole range.
+                increase(sizeNameOf(arg), rangeLength(step));
             }
         }
     }
@@ -178,10 +196,11 @@ final class InferredBounds {
      */
     private void leaveRoomToFinish(List<WrittenStep> steps) {
         int addresses = sizes.getOrDefault("mms", 1) * sizes.getOrDefault("vas", 1);
+        // The estimate is one folio for each step, but no more than one frame for each address.
         increase("pages", Math.min(addresses, steps.size() * folioPages()));
     }
 
-    /** The name of the size that limits an argument; empty if none does. */
+    /** The name of the size that limits an argument, or {@link #NO_SIZE}. */
     private static String sizeNameOf(OpKind.Arg arg) {
         return switch (arg.name()) {
             case "mm", "child" -> "mms";
@@ -195,13 +214,16 @@ final class InferredBounds {
                 if (arg.type() == Pfn.class) {
                     yield "pages";
                 }
-                yield arg.type() == Va.class ? "vas" : "";
+                yield arg.type() == Va.class ? "vas" : NO_SIZE;
             }
         };
     }
 
-    /** The number of pages in the step's range. */
-    private static int length(WrittenStep step) throws CexException {
+    /**
+     * The number of pages in the step's range, or 1 if it has no range. For mremap, which has an old length
+     * ({@code len}) and a new length ({@code size}), the larger counts.
+     */
+    private static int rangeLength(WrittenStep step) throws CexException {
         int length = 1;
         for (OpKind.Arg arg : step.kind().args()) {
             if (arg.name().equals("len") || arg.name().equals("size")) {
@@ -211,12 +233,16 @@ final class InferredBounds {
         return length;
     }
 
-    /** The given number, or the index of the given id; otherwise 0. */
+    /**
+     * The number that the step gives for an argument, such as 3 for {@code len=3} or {@code va=v3}. Returns 0 if the
+     * argument is omitted, or is neither a number nor an id.
+     */
     private static int givenNumber(WrittenStep step, OpKind.Arg arg) throws CexException {
         Word given = step.arguments().get(arg.name());
         if (given == null) {
             return 0;
         }
+        // The parser checks a value against bounds. The real bounds are not known yet, so use the largest.
         Bounds limits = arg.type() == SwapDeviceId.class ? WITH_ALL_DEVICES : LARGEST;
         Object value = new Choices(arg, limits).readHandWritten(given);
         if (value instanceof Id id) {
