@@ -24,12 +24,19 @@ public final class Counterexamples {
     /** The size limit of a file. */
     public static final int MAX_BYTES = Texts.BYTES;
 
-    /** The first line of a kernel's counterexample. The group is the prefix with which a mail quotes it. */
+    /**
+     * The first line of the other kind of counterexample, which lists system calls for a real kernel:
+     * {@code cex syscalls} and a version number. Group 1 is the prefix with which a mail quotes the line, such as
+     * {@code "> "}. It has up to 40 characters that are neither letters nor digits.
+     */
     public static final Pattern SYSCALLS_HEADER = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex syscalls \\d+\\s*");
 
     private Counterexamples() {}
 
-    /** The committed counterexamples: under {@code pagetwin.root}, else in the working directory, else in the jar. */
+    /**
+     * Returns the directory of the committed counterexamples. It is below the system property {@code pagetwin.root} if
+     * that is set. Otherwise it is in the working directory if it exists there, and else in the jar.
+     */
     public static Path directory() {
         String root = System.getProperty("pagetwin.root");
         Path directory = Path.of(root == null ? "" : root, "counterexamples").normalize();
@@ -42,7 +49,10 @@ public final class Counterexamples {
         return Bundled.DIRECTORY;
     }
 
-    /** The counterexamples bundled with the classes. */
+    /**
+     * Holds the directory of the counterexamples in the jar, or beside the class files if there is no jar. This is a
+     * class of its own, so that the jar is opened only when the directory is first needed.
+     */
     private static final class Bundled {
         static final Path DIRECTORY = directory();
 
@@ -64,7 +74,7 @@ public final class Counterexamples {
         }
     }
 
-    /** The canonical text. */
+    /** Returns the text of the file in its <em>canonical</em> form, with the standard spacing and wrapping. */
     public static String print(Counterexample cex) {
         return Printer.print(cex);
     }
@@ -77,12 +87,12 @@ public final class Counterexamples {
      */
     public static Counterexample parse(String file, byte[] bytes) throws CexException {
         Counterexample cex = parseFileOrMail(file, bytes);
-        // Printing pads the columns, so a file within the limit might be too long to save again. A small file cannot
-        // grow that much, and is not printed to find out.
+        // Printing pads the columns, so a file within the limit might be too long to save again. Refuse such a file. A
+        // small file needs no trial print: it would fit even if each byte grew to a line of the maximum length.
         boolean isSmallFile = bytes.length < Texts.BYTES / Texts.LINE;
         int canonicalBytes = isSmallFile ? 0 : toUtf8(cex).length;
         if (canonicalBytes > Texts.BYTES) {
-            throw new CexException(file, 1, 1, canonicalBytes + " bytes in canonical form", "at most " + Texts.BYTES);
+            throw new CexException(file, /* line= */ 1, /* column= */ 1, canonicalBytes + " bytes in canonical form", "at most " + Texts.BYTES);
         }
         return cex;
     }
@@ -96,10 +106,11 @@ public final class Counterexamples {
         } catch (CexException e) {
             failure = e;
         }
-        // Choose the error to report if nothing parses. Input that starts like a plain file (isBare) keeps the error
-        // above. An email gets the error of the first counterexample in it.
+        // If nothing below parses either, one error must be reported. If the input starts like a plain file, which
+        // isBare() tests, that is the error above. For an email it is the error of the first counterexample in it.
         boolean isErrorChosen = lines.isBare();
         for (String text : MimeDecoder.decode(file, bytes)) {
+            // Find a counterexample in this part of the email, and remove its quote marks. Null if there is none.
             Lines found = Unquoter.find(file, text);
             if (found == null) {
                 continue;

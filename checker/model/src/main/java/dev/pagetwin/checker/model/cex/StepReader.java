@@ -24,6 +24,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * # A maps v0 with PROT_MTE.
  * 1   mmap   mm=A va=v0 len=1 prot=rw mte=yes   = ok
  * </pre>
+ *
+ * <p>{@link Lines} and {@link Words} are cursors, whose {@code next()} takes the next line or word.
+ * {@code word.unexpected(expected)} makes an error at that word, which says what was found and what was expected.
+ * {@link Printer#RULE} is the separator line {@code ---}, which ends the section.
  */
 public final class StepReader {
     private static final List<String> OPERATION_NAMES =
@@ -32,8 +36,11 @@ public final class StepReader {
     /** Every result that a step can have, by its text. */
     private static final Map<String, Result> RESULTS = results();
 
+    /** The sizes of the machine, which limit the values of arguments. */
     private final Bounds bounds;
-    private final Map<OpKind.Arg, Choices> choices = new HashMap<>();
+
+    /** Caches the legal values of each argument on this machine. */
+    private final Map<OpKind.Arg, Choices> choicesByArg = new HashMap<>();
 
     StepReader(Bounds bounds) {
         this.bounds = bounds;
@@ -56,7 +63,10 @@ public final class StepReader {
         return byText;
     }
 
-    /** Whether the steps would parse once printed: arguments in bounds, result values of one digit. */
+    /**
+     * Whether these steps could be printed and then parsed again. Each argument must be legal on the machine, and a
+     * result that is a value must have one hexadecimal digit.
+     */
     static boolean reads(Bounds bounds, List<Step> steps) {
         StepReader reader = new StepReader(bounds);
         return steps.stream()
@@ -68,9 +78,10 @@ public final class StepReader {
     }
 
     private Choices choices(OpKind.Arg arg) {
-        return choices.computeIfAbsent(arg, a -> new Choices(a, bounds));
+        return choicesByArg.computeIfAbsent(arg, key -> new Choices(key, bounds));
     }
 
+    /** Reads the lines of the description, and returns them without their "#". The first line must not be blank. */
     List<String> description(Lines lines) throws CexException {
         List<String> description = new ArrayList<>();
         do {
@@ -79,7 +90,9 @@ public final class StepReader {
                 throw line.words().next().unexpected("a description: '# ' and a sentence");
             }
             // The text starts after "# ", or after a bare "#".
-            Word text = new Word(line, 0, line.text()).from(line.text().startsWith("# ") ? 2 : 1);
+            int textStart = line.text().startsWith("# ") ? 2 : 1;
+            // Treat the rest of the line as one word, so that an error can point at it.
+            Word text = new Word(line, /* at= */ 0, line.text()).from(textStart);
             if (description.isEmpty() && text.text().isBlank()) {
                 throw text.unexpected("a description");
             }
@@ -93,6 +106,7 @@ public final class StepReader {
         return description;
     }
 
+    /** Reads the steps, of which there must be at least one, and the separator after them. */
     List<Step> steps(Lines lines) throws CexException {
         List<Step> steps = new ArrayList<>();
         while (true) {
@@ -100,10 +114,13 @@ public final class StepReader {
             if (line.text().equals(Printer.RULE) && !steps.isEmpty()) {
                 return steps;
             }
-            // Convert a step that an older version has written. A changed line means that the step was in an old form.
+            // An older version of pagetwin may have written the step in another form. updated() rewrites such a line,
+            // and leaves a current line as it is.
             Line updated = OldSteps.updated(line);
             Step step = step(updated, steps.size() + 1);
-            if (!updated.equals(line)) {
+            boolean wasInOldForm = !updated.equals(line);
+            if (wasInOldForm) {
+                // The rest of the conversion depends on the earlier steps, and so is done on the parsed operation.
                 List<Op> earlier = steps.stream().map(Step::op).toList();
                 step = new Step(OldSteps.withoutUntaggedPages(step.op(), bounds, earlier), step.result());
             }
@@ -116,7 +133,8 @@ public final class StepReader {
         Words words = line.words();
         Word number = words.next();
         String orSeparator = expected == 1 ? "" : " or " + Printer.RULE;
-        if (number.at() > 0) {
+        boolean isIndented = number.at() > 0;
+        if (isIndented) {
             throw line.error(0, "a space", "step " + expected + orSeparator);
         }
         if (!number.is(String.valueOf(expected))) {
@@ -148,6 +166,7 @@ public final class StepReader {
         return kind;
     }
 
+    /** Reads the name of an operation, and then its arguments as {@code key=value} words. */
     private Op readOp(Words words) throws CexException {
         OpKind kind = kind(words.next());
         List<String> keys = kind.args().stream().map(OpKind.Arg::name).toList();
@@ -155,13 +174,16 @@ public final class StepReader {
         for (OpKind.Arg arg : kind.args()) {
             // An argument that has an implied (default) value may be left out.
             boolean given = arg.implied() == null || words.hasKey(arg.name());
+            // words.value() takes the next word, checks that it has this argument's key, and returns the value.
             values.add(given ? choices(arg).read(words.value(keys, values.size())) : arg.implied());
         }
         Op op = kind.make(values);
         // An optional last argument describes another access that races with this step.
-        return words.hasKey(Raced.ARGUMENT)
-                ? new Raced(op, RaceReader.read(words.value(List.of(Raced.ARGUMENT), 0), bounds))
-                : op;
+        if (!words.hasKey(Raced.ARGUMENT)) {
+            return op;
+        }
+        Word race = words.value(List.of(Raced.ARGUMENT), 0);
+        return new Raced(op, RaceReader.read(race, bounds));
     }
 
     /**

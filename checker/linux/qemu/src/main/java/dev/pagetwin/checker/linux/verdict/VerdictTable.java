@@ -49,8 +49,17 @@ import java.util.List;
  * has no other row. {@code thenKnown} marks a failure that is reported, but does not fail the run. A run has the worst
  * verdict of its results. {@code checker/linux/docs/verdicts.md} shows the same rows.
  *
- * <p>In the rows, "the base" is the kernel without the patch under test, a "baseline" is a list of known failures, and
- * a "probe" is a program that tests for a kernel feature.
+ * <p>The <i>kind</i> of a row is the class of the observation. The rows use these words:
+ *
+ * <ul>
+ *   <li>The <i>series</i> is the patches under test, and the <i>base</i> is the kernel without them.
+ *   <li>A <i>baseline</i> is a file that lists known failures.
+ *   <li>A <i>probe</i> is a program that tests whether the kernel has a feature.
+ *   <li><i>Triage</i> repeats a failure, shrinks it, and decides whether the series is to blame.
+ *   <li>The <i>oracles</i> are pagetwin's checks of every run, such as for crashes, leaks and wrong values.
+ *   <li>The <i>model</i> is pagetwin's Java implementation of memory management. A <i>listed limit</i> is a documented
+ *       way in which the model differs from Linux.
+ * </ul>
  */
 public final class VerdictTable {
     static final List<VerdictRow> ROWS = List.of(
@@ -58,6 +67,7 @@ public final class VerdictTable {
             always(BootCrash.class).then(FAIL, "A kernel must boot."),
             always(TestsPrevented.class)
                     .then(INCONCLUSIVE, "A baseline may accept a crash at boot, but nothing was tested."),
+            // A BootRegression is a request at boot, such as a write to a sysfs file, that works only on the base.
             when(BootRegression.class, "only files are missing", BootRegression::onlyFilesAreMissing)
                     .then(SKIP, "A patch may remove a knob. The probes find lost features."),
             otherwise(BootRegression.class).then(FAIL, "A request that works on the base must still work."),
@@ -65,7 +75,9 @@ public final class VerdictTable {
             when(Prerequisites.class, "the kernel has swap and MTE", kernel -> kernel.swaps() && kernel.hasMte())
                     .then(PASS, "The tests can run."),
             otherwise(Prerequisites.class).then(INCONCLUSIVE, "Most tests need both."),
+            // Some tests need features that the kernel lacks.
             always(UnmetNeeds.class).then(SKIP, "A kernel need not have every feature."),
+            // The features of the base could not be determined.
             always(UnprobedBase.class).then(INCONCLUSIVE, "A lost feature would go unnoticed."),
             // Failures of test programs
             when(
@@ -116,6 +128,7 @@ public final class VerdictTable {
             when(SearchExtent.class, "over half of the programs ended early", SearchExtent::isMostlyAbandoned)
                     .then(INCONCLUSIVE, "Their remaining calls were not tested."),
             otherwise(SearchExtent.class).then(PASS, "The search found no new failure."),
+            // Every test was skipped. Changed lines may still have run while the kernel booted.
             always(OnlySkips.class).then(INCONCLUSIVE, "Lines that ran at boot do not make a test."),
             when(LineCoverage.class, "the coverage gate finds a shortfall", LineCoverage::fallsShort)
                     .then(INCONCLUSIVE, "Code that did not run was not tested."),
@@ -180,10 +193,14 @@ public final class VerdictTable {
 
     /** Returns the result of one observation. */
     public static TestResult judge(Evidence evidence) {
-        return evidence.addDetails(VerdictRow.matching(ROWS, evidence).result(evidence.test(), evidence.message()));
+        VerdictRow row = VerdictRow.matching(ROWS, evidence);
+        TestResult result = row.result(evidence.test(), evidence.message());
+        return evidence.addDetails(result);
     }
 
-    /** Whether an observation would pass. Stages ask this to decide whether more work is needed. */
+    /**
+     * Whether an observation would pass. The stages of a run call this method to decide whether more work is needed.
+     */
     public static boolean passes(Evidence evidence) {
         return VerdictRow.matching(ROWS, evidence).verdict() == PASS;
     }

@@ -76,7 +76,8 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
     private static @Nullable Object clamp(@Nullable Object value, List<@Nullable Object> domain, OpKind.Arg arg) {
         // Skip the null at the end of the domain, if there is one.
         int highestIndex = domain.size() - (arg.nullable() ? 2 : 1);
-        // An id's index is its position in the domain. Null and an Op.Alloc are always kept.
+        // An id's index is its position in the domain. Null always fits. So does an Op.Alloc, which says which
+        // allocation of the step fails, and does not depend on the machine's size.
         boolean fits = value instanceof Id id
                 ? id.index() <= highestIndex
                 : value == null || value instanceof Op.Alloc || domain.contains(value);

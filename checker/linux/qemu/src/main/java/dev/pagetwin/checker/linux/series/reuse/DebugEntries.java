@@ -7,15 +7,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Corrects the line numbers in an object's {@code .debug_info}, for {@link MovedLines}. That section has the lines at
+ * Corrects the line numbers in an object's {@code .debug_info}, for {@link MovedLines}. If a patch only moves code to
+ * other lines, the old object file can be reused once its line numbers are corrected. That section has the lines at
  * which functions are declared and at which calls were inlined. See section 7.5 of DWARF 5.
  *
  * <p>The section is a list of entries. Each starts with the code of an <em>abbreviation</em> in {@code .debug_abbrev},
  * which lists the entry's attributes and the <em>form</em> (encoding) of each. The values follow the code, except that
  * an <em>implicit constant</em> is stored in the abbreviation itself.
  *
- * <p>Numbers are overwritten in place. If a new number does not fit, the object must be compiled. The constants are
- * named as in the standard, without {@code DW_}.
+ * <p>Numbers are overwritten in place. If a new number does not fit, the object must be compiled. {@link MustCompile}
+ * signals that. {@link Leb128} reads DWARF's variable-length integers. The constants are named as in the standard,
+ * without {@code DW_}.
  */
 final class DebugEntries {
     /** Stands for the file number of an entry that has named no file. */
@@ -67,10 +69,11 @@ final class DebugEntries {
     /** The paths of the source files, by their numbers. */
     private final List<String> files;
 
+    /** Gives the new number of each line of each source file. */
     private final MovedLines moved;
     /** The file number of each entry so far, by the entry's offset. */
     private final Map<Integer, Integer> fileByEntry = new HashMap<>();
-    /** The new line of each implicit constant that was overwritten. */
+    /** For each implicit constant that holds a line, the new line that the first entry to use it has needed. */
     private final Map<Attribute, Integer> newConstants = new HashMap<>();
 
     DebugEntries(ElfObject object, List<String> files, MovedLines moved) throws MustCompile {
@@ -87,12 +90,16 @@ final class DebugEntries {
         entries.position(HEADER_BYTES);
         while (entries.hasRemaining()) {
             int entry = entries.position();
-            // Code 0 ends a list of children, and has no attributes.
-            renumberEntry(entry, attributesByCode.getOrDefault(Leb128.unsigned(entries), List.of()));
+            int code = Leb128.unsigned(entries);
+            // Code 0 ends a list of children. It has no abbreviation, and so no attributes.
+            renumberEntry(entry, attributesByCode.getOrDefault(code, List.of()));
         }
     }
 
-    /** Reads all abbreviations, and returns the attributes of each by its code. A zero ends each list. */
+    /**
+     * Reads all abbreviations, and returns the attributes of each by its code. The code 0 ends the abbreviations, and
+     * the name 0 ends the attributes of one abbreviation.
+     */
     private Map<Integer, List<Attribute>> readAbbreviations() {
         Map<Integer, List<Attribute>> attributesByCode = new HashMap<>();
         for (int code = Leb128.unsigned(abbreviations); code != 0; code = Leb128.unsigned(abbreviations)) {
@@ -116,7 +123,8 @@ final class DebugEntries {
     }
 
     /**
-     * Reads the values of the entry at offset {@code entry}, and corrects its lines. The file comes before the line.
+     * Reads the values of the entry at offset {@code entry}, and corrects its lines. In an entry the attribute for the
+     * file comes before the attribute for the line, so the file is known by the time that the line is read.
      */
     private void renumberEntry(int entry, List<Attribute> attributes) throws MustCompile {
         int file = NO_FILE;
@@ -124,7 +132,8 @@ final class DebugEntries {
             int offset = entries.position();
             int value = readValue(attribute);
             switch (attribute.name) {
-                // A definition inherits the file of the declaration that it refers to.
+                // In a definition, this attribute holds the offset of the entry for the earlier declaration. The
+                // definition inherits the file of that declaration.
                 case AT_SPECIFICATION -> file = fileByEntry.getOrDefault(value, NO_FILE);
                 case AT_DECL_FILE, AT_CALL_FILE -> file = value;
                 case AT_DECL_LINE, AT_CALL_LINE -> writeLine(attribute, offset, moved.newLine(files.get(file), value));
@@ -134,17 +143,24 @@ final class DebugEntries {
         fileByEntry.put(entry, file);
     }
 
-    /** Reads past a value, and returns it if it is a number of at most 32 bits. */
+    /**
+     * Reads the value of an attribute. Returns the value if it is a number of at most 32 bits. Any other value is
+     * skipped, and gives 0.
+     */
     private int readValue(Attribute attribute) throws MustCompile {
         return switch (attribute.form) {
+            // These two forms take no bytes in the entry.
             case FORM_IMPLICIT_CONST, FORM_FLAG_PRESENT -> attribute.constant;
             case FORM_DATA1, FORM_FLAG -> Byte.toUnsignedInt(entries.get());
+            // A char serves as an unsigned 16-bit number.
             case FORM_DATA2 -> entries.getChar();
             case FORM_DATA4, FORM_REF4, FORM_STRP, FORM_LINE_STRP, FORM_SEC_OFFSET -> entries.getInt();
             case FORM_SDATA -> Leb128.signed(entries);
             case FORM_UDATA -> Leb128.unsigned(entries);
             case FORM_ADDR, FORM_DATA8 -> skip(Long.BYTES);
+            // An expression has its length in front.
             case FORM_EXPRLOC -> skip(Leb128.unsigned(entries));
+            // A string ends with a NUL, which is skipped too.
             case FORM_STRING -> {
                 int length = 0;
                 while (entries.get(entries.position() + length) != 0) {
@@ -162,7 +178,10 @@ final class DebugEntries {
         return 0;
     }
 
-    /** Overwrites the line that is stored at an offset, or in the abbreviation. */
+    /**
+     * Overwrites the value of a line attribute. The value is at {@code offset} in the entry or, for an implicit
+     * constant, in the abbreviation.
+     */
     private void writeLine(Attribute attribute, int offset, int line) throws MustCompile {
         if (attribute.form == FORM_DATA1 && line <= MAX_DATA1) {
             entries.put(offset, (byte) line);
@@ -176,8 +195,9 @@ final class DebugEntries {
     }
 
     /**
-     * Whether a line can replace an implicit constant. Its encoding must have the same length, and all entries that
-     * share the abbreviation must agree on it.
+     * Whether a line can replace an implicit constant. The line's encoding must be as long as the old constant's. All
+     * entries that use the abbreviation share the constant, so they must all need the same new line. This method
+     * records the line of the first of those entries, and compares the later entries with it.
      */
     private boolean fitsConstant(Attribute attribute, int line) {
         int lineOfFirstEntry = newConstants.computeIfAbsent(attribute, unused -> line);

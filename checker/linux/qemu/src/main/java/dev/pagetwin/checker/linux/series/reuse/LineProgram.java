@@ -8,12 +8,15 @@ import java.util.Map;
 
 /**
  * Corrects the line numbers in an object's {@code .debug_line}, for {@link MovedLines}. See section 6.2 of DWARF 5.
- * Only the format that GNU as writes is understood.
+ * If a patch only moves code to other lines, the old object file can be reused once its line numbers are corrected.
+ * Only the format of the GNU assembler is understood. For any other format, {@link MustCompile} says that the object
+ * cannot be reused.
  *
  * <p>The section has a header with the source files, and then a program for a small state machine. The program's
  * instructions change the registers {@code file} and {@code line}, and some of them emit a row of the line table. This
- * class runs the program and copies it. Where a row has moved by more or fewer lines than the previous row, the class
- * inserts an instruction that adds the difference to {@code line}.
+ * class runs the program and copies it. Each row has a <i>shift</i>, the distance by which its source line has moved.
+ * The program changes {@code line} only in relative steps, so a shift carries over to all later rows. Where the shift
+ * changes, this class inserts an instruction that adds the difference to {@code line}.
  */
 final class LineProgram {
     private static final int DWARF_VERSION = 5;
@@ -26,11 +29,14 @@ final class LineProgram {
     private static final int LINE_RANGE_OFFSET = 16;
     private static final int OPCODE_BASE_OFFSET = 17;
 
-    /** The expected description of the directory table. It has one column: the path, as DW_FORM_line_strp. */
+    /**
+     * The expected description of the directory table. The bytes say that it has 1 column, which is the path (1) in the
+     * form DW_FORM_line_strp (0x1f).
+     */
     private static final byte[] DIRECTORY_FORMAT = {1, 1, 0x1f};
     /**
-     * The expected description of the file table. It has two columns: the path, and the index of its directory as
-     * DW_FORM_udata.
+     * The expected description of the file table. The bytes say that it has 2 columns: the path (1) as
+     * DW_FORM_line_strp (0x1f), and the index of its directory (2) as DW_FORM_udata (0x0f).
      */
     private static final byte[] FILE_FORMAT = {2, 1, 0x1f, 2, 0x0f};
 
@@ -43,6 +49,7 @@ final class LineProgram {
     private static final int END_SEQUENCE = 1;
 
     private final ElfObject object;
+    /** The old section. Its position is the next byte to read. */
     private final ByteBuffer in;
     private final List<String> files = new ArrayList<>();
 
@@ -58,6 +65,7 @@ final class LineProgram {
         in = object.section(SECTION);
     }
 
+    /** Reads the header of an object's line table, so that {@link #files} and {@link #renumber} can be called. */
     static LineProgram read(ElfObject object) throws MustCompile {
         LineProgram program = new LineProgram(object);
         program.readHeader();
@@ -80,8 +88,11 @@ final class LineProgram {
     /** Reads the tables of directories and files, and stops at the program's first instruction. */
     private void readHeader() throws MustCompile {
         requireOneUnit(in);
+        // The paths are stored in another section. This maps each offset in this section that refers to a string to
+        // that string.
         Map<Integer, String> strings = object.stringReferences(SECTION);
-        // Skip the opcode base, and the number of operands of each standard opcode below it.
+        // The "opcode base" is the lowest special opcode. It is followed by one byte for each standard opcode, from 1
+        // to base - 1, with that opcode's number of operands. So there are "base" bytes to skip in all.
         in.position(OPCODE_BASE_OFFSET + in.get(OPCODE_BASE_OFFSET));
         List<String> directories = new ArrayList<>();
         for (int left = readTableSize(DIRECTORY_FORMAT); left > 0; left--) {
@@ -110,11 +121,15 @@ final class LineProgram {
         if (path == null) {
             throw new MustCompile("the line table has a path without a relocation");
         }
+        // Skip the 4 bytes of the reference itself.
         in.getInt();
         return path;
     }
 
-    /** Returns the whole object, with an advance of the line inserted before each row that needs one. */
+    /**
+     * Returns the bytes of the whole object file, with an {@code ADVANCE_LINE} inserted before each row at which the
+     * shift changes.
+     */
     byte[] renumber(MovedLines moved) throws MustCompile {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         // The new offset of each old byte, for moving the relocations.
@@ -123,7 +138,7 @@ final class LineProgram {
         while (copied < in.limit()) {
             // The first round copies the header, which was read already. Each later round copies one instruction.
             boolean inHeader = copied == 0;
-            boolean emitsRow = !inHeader && execute();
+            boolean emitsRow = !inHeader && executeInstruction();
             if (emitsRow) {
                 int wantedShift = moved.newLine(files.get(file), line) - line;
                 if (wantedShift != shift) {
@@ -132,6 +147,7 @@ final class LineProgram {
                     shift = wantedShift;
                 }
             }
+            // Copy the bytes that were just read.
             for (; copied < in.position(); copied++) {
                 newOffsets[copied] = out.size();
                 out.write(in.get(copied));
@@ -144,7 +160,7 @@ final class LineProgram {
     }
 
     /** Executes the next instruction, and returns whether it adds a row with a line. */
-    private boolean execute() {
+    private boolean executeInstruction() {
         int opcode = Byte.toUnsignedInt(in.get());
         if (opcode >= in.get(OPCODE_BASE_OFFSET)) {
             // A special opcode encodes an advance of the line and of the address, and emits a row.
@@ -156,6 +172,7 @@ final class LineProgram {
         switch (opcode) {
             case EXTENDED -> {
                 int length = Leb128.unsigned(in);
+                // The end of a sequence resets the registers, in the old and the new program alike.
                 if (in.get(in.position()) == END_SEQUENCE) {
                     file = 1;
                     line = 1;
@@ -174,6 +191,7 @@ final class LineProgram {
                 }
             }
         }
+        // Among these opcodes, only COPY emits a row whose line matters.
         return opcode == COPY;
     }
 }

@@ -27,18 +27,27 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Makes the C reproducer for a failure that a patch series causes. It prefers a {@link ShortReproducer}, an ordinary
- * program, but uses that only after compiling it and seeing it fail with the series and pass without. Otherwise it
- * falls back to the long {@link CReproducer}. Nothing that goes wrong here changes a verdict.
+ * Makes the C reproducer for a failure that a patch series causes. The first choice is a {@link ShortReproducer}, an
+ * ordinary program. That program must be <i>confirmed</i>: it is compiled, and must fail on the patched kernel and pass
+ * on the <i>base</i>, the kernel without the series. Otherwise {@link NoShortForm} is thrown internally, and the result
+ * is the long {@link CReproducer}, which runs as init of a VM. Nothing that goes wrong here changes a verdict.
+ *
+ * <p>A reproducer prints its result in KTAP format, as a line that starts with {@code ok 1} or {@code not ok 1}.
  *
  * @param builder compiles C programs for the guest
  * @param scratch a directory for temporary files
  */
 public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
-    /** Matches all of /proc/swaps. Group 1 is the path of the first swap device. */
+    /**
+     * Matches all of /proc/swaps. The heading has no slash, so the first slash starts the path of the first swap
+     * device. Group 1 is that path.
+     */
     private static final String FIRST_SWAP_DEVICE = "(?s)[^/]*(\\S*).*";
 
-    /** The most time slices that a reproducer gets, of about four million instructions each. */
+    /**
+     * The guest runs a program in time slices of about four million instructions each. A reproducer gets one slice, and
+     * at most this many more.
+     */
     private static final int MAX_SLICES = 100;
 
     /**
@@ -72,19 +81,20 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     private Reproducer confirmedShortReproducer(KernelCex cex, Runner runner, Runner base) throws NoShortForm {
         ShortReproducer program = ShortReproducer.of(cex, runner);
         Call setup = cex.finding().program().setup();
+        // The reproducer may take the swap device as an argument. Enable that device, and ask the guest for its path.
         runner.run(selectSwap(setup));
         String device = runner.vm().read("/proc/swaps").text().replaceFirst(FIRST_SWAP_DEVICE, "$1");
         List<String> arguments = program.argumentsWith(device);
         Map<String, byte[]> files = compile("reproducer.c", program.source(), arguments);
 
         String output = run(runner, files, setup);
-        boolean stopped = stoppedBy(cex.finding().failure(), output);
-        if (!stopped) {
+        boolean kernelHasStopped = stoppedBy(cex.finding().failure(), output);
+        if (!kernelHasStopped) {
             require(KtapResult.NOT_OK, output, "with the patch");
         }
         require(KtapResult.OK, run(base, files, setup), "on the base");
 
-        String note = "It has " + program.source().lines().count() + " lines, " + (stopped ? "does not end" : "fails")
+        String note = "It has " + program.source().lines().count() + " lines, " + (kernelHasStopped ? "does not end" : "fails")
                 + " with the patch and passes on the base.";
         if (!arguments.isEmpty()) {
             note += "\nIts arguments in the guest: " + String.join(" ", arguments);
@@ -93,10 +103,11 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     }
 
     /**
-     * Whether a reproducer has printed no result, and the failure is a crash that stops the kernel. The missing result
-     * then counts as a failure.
+     * Whether the expected failure has presumably stopped the kernel: the failure is a crash other than a mere warning,
+     * and the reproducer has printed no result. The missing result then counts as reproducing the failure.
      */
     static boolean stoppedBy(Failure failure, String output) {
+        // "ok 1 " is part of both results, "ok 1 ..." and "not ok 1 ...".
         return failure.source() == Failure.Source.CRASH
                 && failure.kind() != Failure.Kind.WARNING
                 && !output.contains("ok 1 ");
@@ -128,6 +139,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         }
     }
 
+    /** The reason why a short program is not used, such as "an ordinary program fails on the base". */
     private static NoShortForm unconfirmed(String outcome, String where) {
         return new NoShortForm("an ordinary program " + outcome + " " + where);
     }
@@ -137,7 +149,10 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         return new Program(Call.of(CallType.SETUP).with(Arg.SWAP, setup.get(Arg.SWAP)), List.of());
     }
 
-    /** Returns the files that a guest needs to run a program, by path. */
+    /**
+     * Compiles a C program, and returns the files that a guest needs to run it, by path. The builder packs those files
+     * into a cpio archive, which is unpacked here.
+     */
     Map<String, byte[]> compile(String name, String source, List<String> arguments) {
         ByteArrayOutputStream archive = new ByteArrayOutputStream();
         Directories.withTemporary(
@@ -152,14 +167,16 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
      * before the program has seen the failure.
      */
     String run(Runner runner, Map<String, byte[]> files, Call setup) {
-        builder.progress().at("confirming the C reproducer", 0, 0);
+        builder.progress().at("confirming the C reproducer", /* steps= */ 0, /* max= */ 0);
         runner.run(selectSwap(setup));
+        // Copy each file into the guest.
         files.forEach(runner.vm()::write);
         return execute(runner.vm());
     }
 
     /** Runs the guest's program until it ends or has used up its slices, and returns its output. */
     private String execute(Vm vm) {
+        // execute() starts the program and runs its first slice. proceed() runs the next slice.
         Trace slice = vm.execute(0);
         StringBuilder output = new StringBuilder(slice.text());
         for (int i = 0; i < MAX_SLICES && isRunning(slice) && !stop.requested(); i++) {
@@ -170,6 +187,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     }
 
     private static boolean isRunning(Trace slice) {
+        // The whole program counts as call 0, which is complete once the program has exited.
         boolean hasExited = slice.completion(0) != null;
         // DONE means that the slice has ended normally, and the guest can go on.
         return !hasExited && slice.end() == Trace.End.DONE;

@@ -14,14 +14,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Chooses which pages of a failing program a {@link TimelineReader} reads, and after which steps. Each reading costs a
- * run, so a long program is read only in its last steps, and a large mapping only in its most telling pages.
+ * Chooses which pages of a failing program a {@link TimelineReader} reads, and after which steps. A step is one call,
+ * or calls that race. The report shows the state of these pages to explain the failure.
  *
+ * <p>Each reading costs a run of the program. So a long program is read only after its last steps. In a large mapping,
+ * only the pages at the failure and at the ends of the calls' ranges are read.
+ *
+ * @param finding the failure, with its program
  * @param pauses the steps after which the pages are read
  * @param pages the numbers of the virtual pages to read, in ascending order; they are read in every process
  * @param partial whether a mapped page or an early call is left out
  * @param readsContent whether data and tags are read too
- * @param notes what is left out
+ * @param notes sentences for the user on what is left out
  */
 record ReadingPlan(
         Finding finding,
@@ -41,7 +45,7 @@ record ReadingPlan(
      *
      * @param first the step's first call, counted from 1
      * @param last the step's last call; only a race has more than one call
-     * @param memory the VMAs after the step
+     * @param memory the processes and their VMAs after the step, as the specification predicts them
      */
     record Pause(int first, int last, Memory memory) {
         boolean has(int call) {
@@ -55,6 +59,7 @@ record ReadingPlan(
         List<Integer> pages = mappedPages(pauses);
         boolean partial = pages.size() > MAX_PAGES || pauses.size() > MAX_PAUSES;
         if (pages.size() > MAX_PAGES) {
+            // Keep the most relevant of the mapped pages.
             int mapped = pages.size();
             pages = pagesByRelevance(finding).stream()
                     .filter(pages::contains)
@@ -69,7 +74,8 @@ record ReadingPlan(
             notes.add("The program is long, so no page was read before call "
                     + pauses.get(0).first() + ".");
         }
-        // With unchecked=yes the contents of pages are not predicted, so a page could hold another owner's data.
+        // If the program has the setting unchecked=yes, the specification does not predict the contents of its pages. A
+        // page could then hold another process's data without anyone noticing, and the report must not show that.
         boolean readsContent = !finding.program().setup().has(Arg.UNCHECKED);
         if (!readsContent) {
             notes.add("Content was not read: with unchecked=yes, nothing tells whether it is the program's own.");
@@ -97,18 +103,18 @@ record ReadingPlan(
     private static List<Pause> pausesUntilFailure(Finding finding) {
         List<Pause> pauses = new ArrayList<>();
         Memory memory = Memory.initial(finding.program().setup());
-        int calls = 0;
+        int callsSoFar = 0;
         for (Step step : finding.program().steps()) {
             Memory after = step.predict(memory);
             if (after == null) {
                 break;
             }
-            Pause pause = new Pause(calls + 1, calls + step.calls().size(), after);
+            Pause pause = new Pause(callsSoFar + 1, callsSoFar + step.calls().size(), after);
             pauses.add(pause);
             if (pause.has(finding.failure().call())) {
                 break;
             }
-            calls = pause.last();
+            callsSoFar = pause.last();
             memory = after;
         }
         return pauses;
@@ -131,16 +137,18 @@ record ReadingPlan(
     }
 
     /**
-     * The most telling pages, best first: the page with the wrong value, and then the pages on both sides of the ends
-     * of each call's range, from the last call backwards.
+     * The pages that are most likely to explain the failure, the most likely first. First comes the page with the wrong
+     * value. Then come the pages at both ends of each call's range, from the last call backwards.
      */
     private static Set<Integer> pagesByRelevance(Finding finding) {
         List<Call> calls = finding.program().calls();
         Set<Integer> pages = new LinkedHashSet<>();
         Violation.Mismatch wrong = finding.failure().mismatch();
         if (wrong != null && finding.failure().call() > 0) {
-            int failing = finding.failure().call() - 1;
-            pages.addAll(addressesOverTime(calls.get(failing).va() + wrong.page(), calls.subList(0, failing)));
+            // The failure counts calls from 1, and counts the wrong page from the start of the call's range.
+            int failingIndex = finding.failure().call() - 1;
+            int wrongPage = calls.get(failingIndex).va() + wrong.page();
+            pages.addAll(addressesOverTime(wrongPage, calls.subList(0, failingIndex)));
         }
         for (int i = calls.size() - 1; i >= 0; i--) {
             Call call = calls.get(i);
@@ -161,6 +169,7 @@ record ReadingPlan(
         for (int i = earlier.size() - 1; i >= 0; i--) {
             Call call = earlier.get(i);
             for (int address : List.copyOf(addresses)) {
+                // If the call has moved a page to this address, add the address from which the page came.
                 int offset = address - call.destination().va();
                 if (moves(call) && offset >= 0 && offset < call.len()) {
                     addresses.add(call.va() + offset);
