@@ -25,11 +25,15 @@ import java.util.function.LongSupplier;
  *
  * <p>So in each case an outer party starts first, and an <em>inner party</em> interrupts it. If the outer party ends
  * before the moment comes, the inner party simply runs after it.
+ *
+ * <p>A <em>step</em> is one operation of the simulated kernel. A <em>contpte block</em> is an aligned group of PTEs
+ * that share a TLB entry. The lockless reader, {@code RacingAccess.GUP}, reads the whole block to gather its young and
+ * dirty bits, and starts again if the block changes meanwhile. The <em>listener</em> passes events to the checker.
  */
 public final class OtherCpu {
     /**
-     * A reader inside a step may read its block about this many times. After that it is taken to be spinning until the
-     * step ends.
+     * A reader that interrupts a step may find a half-changed block, and would then retry for ever, because the step is
+     * suspended. So the reader is cut off after about this many attempts.
      */
     private static final int READER_ATTEMPTS = 4;
 
@@ -126,6 +130,7 @@ public final class OtherCpu {
         if (readerBudget > 0 && --readerBudget == 0) {
             throw new ReaderWaits();
         }
+        // With a lockless reader, every read counts. Otherwise only a read of the accessed PTE counts.
         boolean isRelevant = access == RacingAccess.GUP || (readMm == mm && readVa == va);
         if (!beforeWrite && isRelevant) {
             countDown();
@@ -138,6 +143,7 @@ public final class OtherCpu {
         boolean inSameBlock = (writtenVa ^ va) < contPtes;
         boolean isRelevant = access == RacingAccess.GUP ? inSameBlock : writtenVa == va;
         if (writtenMm == mm && isRelevant) {
+            // Report the value that is about to be overwritten.
             reportPte(writtenVa);
             if (beforeWrite) {
                 countDown();
@@ -183,7 +189,10 @@ public final class OtherCpu {
         }
     }
 
-    /** Once the step has put a PMD mapping in the PTE's place, the race is over. */
+    /**
+     * Called before a PMD write covers a page. If that is the accessed page, the entry is no longer a PTE, so {@link
+     * #markPte} must leave it alone.
+     */
     void beforePmdWrite(int writtenMm, int writtenVa) {
         pmdMapped |= writtenMm == mm && writtenVa == va;
     }
@@ -221,7 +230,10 @@ public final class OtherCpu {
         }
     }
 
-    /** Tells the listener a value that a PTE holds during the race. Only a lockless reader needs this. */
+    /**
+     * Tells the listener a value that a PTE holds during the race. A lockless reader's result is judged against these
+     * values, so other accesses report nothing.
+     */
     private void reportPte(int address) {
         HardwareListener listener = tables.listener();
         if (listener != null && access == RacingAccess.GUP) {

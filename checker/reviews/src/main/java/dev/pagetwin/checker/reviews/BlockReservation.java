@@ -31,7 +31,8 @@ public final class BlockReservation {
     public static final String NAME = "tag-storage";
 
     /**
-     * The formulas: from v2, from the reply in review, from the next version, and from the reference implementation.
+     * The formulas of version 2 of the series, of the fix that was suggested in a reply during its review, of version
+     * 3, and of pagetwin's own implementation.
      */
     public static final List<Formula> FORMULAS = List.of(
             new Formula("v2", RfcBlockRange.V2::new),
@@ -52,7 +53,11 @@ public final class BlockReservation {
 
     private BlockReservation() {}
 
-    /** A named formula for the range of tag blocks to reserve. */
+    /**
+     * A named formula for the range of tag blocks to reserve.
+     *
+     * @param maker creates the object that computes the formula for a region
+     */
     public record Formula(String name, Function<TagRegion, BlockRange> maker) {
         /** Applies the formula to a tag storage region. */
         public BlockRange in(Region region) {
@@ -68,9 +73,10 @@ public final class BlockReservation {
                 reserved.add(range.start(range.first(first) + i));
             }
             // Blocks.of() is the specification's answer: the blocks that are really needed.
-            Set<Integer> missing = new HashSet<>(Blocks.of(region, first, pages).starts());
+            Set<Integer> needed = new HashSet<>(Blocks.of(region, first, pages).starts());
+            Set<Integer> missing = new HashSet<>(needed);
             Set<Integer> surplus = new HashSet<>(reserved);
-            surplus.removeAll(missing);
+            surplus.removeAll(needed);
             missing.removeAll(reserved);
             return new Reserved(reserved.size(), missing.size(), surplus.size());
         }
@@ -123,7 +129,8 @@ public final class BlockReservation {
             BlockRange range = formula.in(region);
             // The PFN just after the last reserved block.
             int end = range.start(range.first(first) + range.count(first, pages()));
-            return Math.max(end - region.tagStart() - region.tagPages(), 0);
+            int endOfTagStorage = region.tagStart() + region.tagPages();
+            return Math.max(end - endOfTagStorage, 0);
         }
     }
 
@@ -131,9 +138,11 @@ public final class BlockReservation {
      * One row of the comparison table.
      *
      * @param start the region's first data PFN; only its offset within the span of one tag page matters
+     * @param block the tag storage pages in a block
      * @param tagPages the positions that give this result. A position is the index, within its block, of the tag
      *     storage page that covers the allocation's first page
-     * @param everywhere whether all offsets give this result
+     * @param everywhere whether all positions give this result
+     * @param needed the number of blocks that are really needed
      * @param reserved the reservation made by each formula
      */
     public record Row(
@@ -174,6 +183,7 @@ public final class BlockReservation {
         return rows;
     }
 
+    /** The rows for one region start and block size: for each order, one row for each distinct outcome. */
     private static List<Row> rows(int start, int block) {
         List<Row> rows = new ArrayList<>();
         for (int order = 0; order < ORDERS; order++) {
@@ -198,7 +208,8 @@ public final class BlockReservation {
     private static Map<Outcome, SortedSet<Integer>> outcomesByPosition(int start, int block, int order) {
         int pages = 1 << order;
         int dataPagesPerBlock = Region.RATIO * block;
-        // Only the offset of an allocation within its block's data pages matters. Beyond this PFN, the offsets repeat.
+        // Only the offset of an allocation within its block's data pages matters. There are dataPagesPerBlock offsets,
+        // so that many consecutive allocations meet every offset that can occur. One more allows for rounding up.
         int end = start + pages + pages * dataPagesPerBlock;
         Region region = region(start, end + pages - start, block);
         Map<Outcome, SortedSet<Integer>> outcomes = new LinkedHashMap<>();
@@ -225,6 +236,8 @@ public final class BlockReservation {
         int dataPagesPerBlock = Region.RATIO * block;
         // Round up.
         int blocks = (pages + dataPagesPerBlock - 1) / dataPagesPerBlock;
-        return new Region(start, pages, start + pages, blocks * block, block, Region.RATIO);
+        int tagStart = start + pages;
+        int tagPages = blocks * block;
+        return new Region(start, pages, tagStart, tagPages, block, Region.RATIO);
     }
 }

@@ -52,6 +52,7 @@ public final class SparkEngine implements ClusterProvider {
             "spark.log.level", "OFF",
             "spark.serializer", KryoSerializer.class.getName(),
             "spark.kryo.registrator", WordSerializers.class.getName(),
+            // A shard, or slice, is the part of the search that one task works on.
             // The messages between shards never get this large, but the statistics of a shard can.
             "spark.kryoserializer.buffer.max", "512m",
             // Write shuffle output once, instead of one file per slice followed by a merge.
@@ -76,6 +77,7 @@ public final class SparkEngine implements ClusterProvider {
         }
         SparkConf conf = configuration(options);
         String master = conf.get("spark.master");
+        // A remote executor can fail, so its checkpoints need a shared directory. A null interval means no checkpoints.
         boolean hasCheckpointDirectory = options.checkpoint() != null;
         if (!isLocal(master) && !hasCheckpointDirectory && options.checkpointInterval() != null) {
             throw new ClusterException("--master " + master + ": needs --checkpoint, with a directory that all of its "
@@ -108,7 +110,7 @@ public final class SparkEngine implements ClusterProvider {
         SparkConf conf = new SparkConf();
         options.conf().forEach(conf::set);
         SETTINGS.forEach(conf::setIfMissing);
-        // Put our plugin in front of the user's plugins.
+        // The Callbacks plugin lets jobs call back into this process. Put it in front of the user's plugins.
         conf.set("spark.plugins", Callbacks.class.getName() + "," + conf.get("spark.plugins", ""));
         String master = options.master();
         if (master != null) {
@@ -125,6 +127,7 @@ public final class SparkEngine implements ClusterProvider {
             // Local shuffle output is read back immediately and never crosses the network.
             conf.setIfMissing("spark.shuffle.compress", "false");
         } else if (ownJar().endsWith(".jar")) {
+            // Send pagetwin's jar to the remote executors. A directory of classes cannot be sent.
             conf.setIfMissing("spark.jars", ownJar());
         }
         return conf;
@@ -150,10 +153,9 @@ public final class SparkEngine implements ClusterProvider {
             return;
         }
         try (Socket socket = new Socket()) {
-            socket.connect(
-                    new InetSocketAddress(
-                            String.valueOf(address.group(1)), Integer.parseInt(String.valueOf(address.group(2)))),
-                    CONNECT_TIMEOUT_MILLIS);
+            String host = String.valueOf(address.group(1));
+            int port = Integer.parseInt(String.valueOf(address.group(2)));
+            socket.connect(new InetSocketAddress(host, port), CONNECT_TIMEOUT_MILLIS);
         } catch (IOException | IllegalArgumentException e) {
             throw new ClusterException("--master " + master + ": no master answers (" + firstLine(e) + ")");
         }
@@ -212,13 +214,14 @@ public final class SparkEngine implements ClusterProvider {
             spark.setCheckpointDir(own.toString());
             return own;
         } catch (ClusterException e) {
+            // This is an IOException too, and must not be wrapped by the next clause.
             throw e;
         } catch (IOException | IllegalArgumentException | UnsupportedOperationException e) {
             throw new ClusterException("--checkpoint " + wanted + ": cannot be used, " + firstLine(e));
         }
     }
 
-    /** The first line of the exception's message. */
+    /** The first line of the exception's message, or the name of its class if it has no message. */
     static String firstLine(Throwable e) {
         String message =
                 String.valueOf(e.getMessage()).strip().lines().findFirst().orElse("");

@@ -16,13 +16,16 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Dynamic tag storage under the {@link TagStorageHooks} of a <em>design</em>, a user's own mechanism that is under
- * test. {@link TagStorage} explains blocks and their users. To <em>clean</em> a block is to discard its cached data.
+ * Dynamic tag storage, managed by a <em>design</em>: a user's own mechanism that is under test, and that implements
+ * {@link TagStorageHooks}.
  *
- * <p>The design takes and releases blocks through the
- * {@link TagStorageEnv} from {@link #newEnv}, and {@link #taken} records which blocks it holds. The superclass still
- * counts the pages with tags in each block. Those counts say which blocks the design must hold, and which blocks it has
- * leaked.
+ * <p>Tag storage is the memory in which hardware keeps MTE tags. It is divided into <em>blocks</em>, each named by its
+ * first PFN. A block holds either the tags of a fixed range of pages, or ordinary data. The <em>users</em> of a block
+ * are the pages whose tags are in it. To <em>clean</em> a block is to discard its cached data.
+ *
+ * <p>The design <em>takes</em> a block from the page allocator before tags go into it, and <em>releases</em> it
+ * afterwards, both through the {@link TagStorageEnv} from {@link #newEnv}. The superclass still counts the users of
+ * each block. Those counts say which blocks the design must hold, and which blocks it has leaked.
  */
 public final class HookedTagStorage extends TagStorage {
     private final Geometry geometry;
@@ -64,10 +67,12 @@ public final class HookedTagStorage extends TagStorage {
     @Override
     public void setListener(@Nullable HardwareListener value) {
         super.setListener(value);
+        // Tell the new listener of the cleaning that it has missed.
         cleanedAtBoot.stream().forEach(block -> invalidateData(Ids.pfn(block)));
         cleanedAtBoot.clear();
     }
 
+    /** Reserves tag storage for a new folio, but only if the design wants that done at allocation. */
     @Override
     public void tryReserve(@PfnNo int head) {
         if (isDynamic() && design.reservesAtAllocation(head, frames.pages(head))) {
@@ -75,6 +80,7 @@ public final class HookedTagStorage extends TagStorage {
         }
     }
 
+    /** Calls the design to take the blocks of these pages, and then flags the pages as having tag storage. */
     @Override
     protected void setReserved(@PfnNo int head, int pages) {
         design.reserve(head, pages);
@@ -89,12 +95,14 @@ public final class HookedTagStorage extends TagStorage {
 
     @Override
     public void free(@PfnNo int head, int pages) {
+        // releases() means that these pages have tag storage reserved.
         if (isDynamic() && releases(head, pages)) {
             design.free(head, pages);
         }
         super.free(head, pages);
     }
 
+    /** If the frame lies in a block that the design still holds, asks the design to release that block. */
     @Override
     public void beforeAllocation(@PfnNo int frame) {
         if (isStorage(frame) && isTaken(blockAround(frame))) {
@@ -173,7 +181,8 @@ public final class HookedTagStorage extends TagStorage {
             for (TagRegion region : geometry.regions()) {
                 if (region.holds(pfn)) {
                     BlockRange range = new BlockRange(region);
-                    return Ids.pfn(range.start(range.first(pfn)));
+                    int blockNumber = range.first(pfn);
+                    return Ids.pfn(range.start(blockNumber));
                 }
             }
             throw new IllegalArgumentException("p" + pfn + " is no data page with tag storage");
@@ -214,6 +223,7 @@ public final class HookedTagStorage extends TagStorage {
             if (frames.hasListener()) {
                 HookedTagStorage.this.invalidateData(block);
             } else {
+                // The kernel is still booting. setListener() reports the cleaning later.
                 cleanedAtBoot.set(block);
             }
         }
@@ -222,6 +232,7 @@ public final class HookedTagStorage extends TagStorage {
         @Override
         public void invalidateTags(@PfnNo int pfn) {
             checkBlock(blockOf(pfn));
+            // Bypass the empty override above.
             HookedTagStorage.super.invalidateTags(pfn);
         }
 

@@ -11,6 +11,12 @@ import java.util.function.Supplier;
  * tag storage, the memory reserved for MTE tags may hold data pages while no tags need it. Such a page cannot be tagged
  * itself, and must be migrated away when its <em>block</em> of tag storage is needed for tags. The policies differ in
  * which free list holds the tag storage, and in when an allocation takes from it.
+ *
+ * <p>The base class {@link Policy} has three free lists: {@code ordinary()}, {@code cma()} for the contiguous memory
+ * allocator's area, and {@code storage()}. If {@code keepsSeparate()} is false, tag storage is on the CMA list instead
+ * of its own. {@code choose} picks the frame for a new page, and {@code target} picks the destination of a migration.
+ * {@code firstFree(filter, lists)} returns the first available frame that passes the filter, or a choice that is
+ * {@code refused()}. A frame {@code isReady} if a page in it can be tagged without migrating anything.
  */
 final class Policies {
     /** Policy factories. Each model instance needs its own policy. */
@@ -35,12 +41,14 @@ final class Policies {
             () -> new InCma("first-mte", "CMA, all reserved for tags while any VMA is PROT_MTE") {
                 @Override
                 public Claim claim() {
+                    // Reserve all blocks while any VMA is PROT_MTE, instead of each block on demand.
                     return Claim.WHEN_TAGGED;
                 }
             },
             () -> new LastResort("carved-out", "no data in tag storage ever") {
                 @Override
                 public Claim claim() {
+                    // Reserve all blocks at boot.
                     return Claim.ALWAYS;
                 }
             });
@@ -129,7 +137,10 @@ final class Policies {
         }
     }
 
-    /** Prefers tag storage for data, as movable allocations prefer the highest zone. */
+    /**
+     * Makes tag storage the highest memory zone. Untagged allocations try it first, as movable allocations prefer the
+     * highest zone. Tagged allocations skip it.
+     */
     private static final class Zone extends LastResort {
         Zone(String name, String description) {
             super(name, description);
@@ -142,7 +153,10 @@ final class Policies {
         }
     }
 
-    /** NUMA distance is only a preference, so tagged allocations also fall back to tag storage. */
+    /**
+     * Makes tag storage a NUMA node without CPUs. A node's distance is only a preference, so even a tagged allocation
+     * falls back to tag storage, where its page cannot be tagged.
+     */
     private static final class Node extends LastResort {
         Node(String name, String description) {
             super(name, description);
@@ -155,6 +169,7 @@ final class Policies {
 
         @Override
         public Choice choose(boolean tagged) {
+            // Treat every allocation as untagged, since only those may fall back to tag storage.
             return super.choose(/* tagged= */ false);
         }
     }
