@@ -39,13 +39,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A jqwik hook that post-processes the result of each property. jqwik loads it as a service, so a test need not name
- * it.
+ * it. A property tests a <em>design</em> (the implementation under test) against the specification. It does so with
+ * <em>chains</em>, which are random sequences of actions. Each action takes one or more kernel <em>steps</em>.
  *
  * <ul>
  *   <li>If the property has passed but has tested too little (see {@link ChainStatistics#gaps}), the hook fails it.
- *   <li>If the property has failed with a divergence, a disagreement between design and specification, the hook
- *       minimises the steps of the chain that jqwik has shrunk. Then it writes a counterexample file, and replaces the
- *       error by one that names the file.
+ *   <li>If the property has failed with a divergence, a disagreement between design and specification, jqwik has
+ *       already shrunk the chain by removing actions. The hook minimises it further by removing single steps. Then it
+ *       writes the remaining steps to a counterexample file, and replaces the property's error by an error that names
+ *       the file.
  * </ul>
  */
 @API(status = API.Status.INTERNAL, since = "1.0")
@@ -53,19 +55,24 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
     @Override
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
         ChainStatistics statistics = ChainStatistics.ofProperty();
+        // While the property runs, its chains record what they test in these statistics.
         ChainStatistics.CURRENT.set(statistics);
         PropertyExecutionResult result = property.executeAndFinally(ChainStatistics.CURRENT::remove);
+        // Hand the counts to jqwik, for its report of statistics.
         statistics.publish();
         if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
+            // A gap is something that should have been tested, but was not. Any gap makes the coverage inconclusive.
             TestResult coverage = ModelVerdicts.judge(new Gaps("coverage", statistics.gaps()));
             if (!coverage.isInconclusive()) {
                 return result;
             }
             List<String> message = new ArrayList<>(List.of(coverage.text()));
+            // Add advice on how to close the gaps.
             message.addAll(statistics.remedies());
             return result.mapToFailed(String.join(System.lineSeparator(), message));
         }
         Throwable thrown = result.throwable().orElse(null);
+        // pagetwin could not shorten this failure, so report it as it is.
         if (thrown instanceof UnshrunkFailure failure) {
             return result.mapToFailed(new JunitCheck(context.label(), statistics.reports()).errorOf(failure));
         }
@@ -75,14 +82,16 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         }
         String name = context.containerClass().getName() + "."
                 + context.targetMethod().getName();
-        AssertionError reported =
-                minimiseAndReport(error, name, Long.parseLong(result.seed().orElseThrow()));
+        long seed = Long.parseLong(result.seed().orElseThrow());
+        AssertionError reported = minimiseAndReport(error, name, seed);
         if (thrown != error) {
+            // The test has wrapped or replaced the divergence's error. Keep the test's error visible too.
             reported.addSuppressed(thrown);
         }
         return result.mapToFailed(reported);
     }
 
+    /** Records, after each call of the property's method (a try), which of its chains were run. */
     @Override
     public TryExecutionResult aroundTry(TryLifecycleContext context, TryExecutor aTry, List<Object> parameters) {
         TryExecutionResult result = aTry.execute(parameters);
@@ -95,13 +104,15 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
     /** Finds the divergence that has failed a property, or returns null if it has failed for another reason. */
     private static @Nullable DivergenceError findDivergence(PropertyExecutionResult result) {
         Throwable thrown = result.throwable().orElse(null);
+        // Search the causes of the error. The set guards against a cycle of causes.
         Set<Throwable> seen = new HashSet<>();
         for (Throwable cause = thrown; cause != null && seen.add(cause); cause = cause.getCause()) {
             if (cause instanceof DivergenceError error) {
                 return error;
             }
         }
-        // An assertion library may have thrown its own error, with only the text of ours. So ask the chains themselves.
+        // An assertion library may have thrown its own error, which keeps only the text of the DivergenceError. So ask
+        // the chains among the parameters of the failing try. Prefer the shrunk parameters.
         Optional<FalsifiedSample> sample =
                 result.shrunkSample().map(FalsifiedSample.class::cast).or(result::originalSample);
         for (Object parameter : sample.map(FalsifiedSample::parameters).orElse(List.of())) {
@@ -120,6 +131,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
      */
     private static AssertionError minimiseAndReport(DivergenceError error, String name, long seed) {
         ChainSetup setup = error.setup;
+        // The identity of a failure tells whether a later run fails in the same way.
         FailureIdentity failure = FailureIdentity.of(error.divergence);
         try {
             if (!reproduces(setup, error.ops, failure)) {
@@ -130,6 +142,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
             // The minimiser may use the operations that the test allows, and also any step of the failing run. The
             // user's own actions may have taken steps that the test's restrictions forbid.
             Predicate<Op> allowed = setup.allowed().or(Set.copyOf(error.ops)::contains);
+            // Minimise the steps. The result may also have a smaller machine (its bounds).
             Counterexample cex = new Hunt(seed, progress).chain(setup.design(), setup.compare(), found, allowed);
             ChainSetup minimised = setup.withPreset(setup.preset().withBounds(cex.bounds()));
             if (!reproduces(minimised, cex.ops(), FailureIdentity.of(cex.divergence()))) {
@@ -154,7 +167,10 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         return DetailedFailure.error(message, details);
     }
 
-    /** Lists the actions of jqwik's shrunk chain. The list is empty for a run of pagetwin's own engine. */
+    /**
+     * Lists the actions of jqwik's shrunk chain. The list is empty if the failing run was not a chain, but came from
+     * pagetwin's own random search.
+     */
     private static List<String> actions(DivergenceError error) {
         if (error.actions.isEmpty()) {
             return List.of();
@@ -179,7 +195,10 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         return failure.keeps(replay.divergence());
     }
 
-    /** Reports a bug in pagetwin's reference implementation. The counterexample runs without the user's design. */
+    /**
+     * Reports a failure that pagetwin's own reference implementation has too, so that the user's design is not to
+     * blame. The steps are minimised again, this time on the reference.
+     */
     private static AssertionError reportReferenceBug(DivergenceError error, ReferenceBug bug, String name, long seed) {
         ChainSetup setup = error.setup;
         ChainSetup reference = new ChainSetup(

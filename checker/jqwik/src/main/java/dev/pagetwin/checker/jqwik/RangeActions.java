@@ -27,10 +27,11 @@ import net.jqwik.api.state.ActionChainArbitrary;
 import net.jqwik.api.state.Transformer;
 
 /**
- * The actions that make a whole call on a range of pages. The specification takes such a {@link Bulk} call one PTE at a
- * time, and the implementation runs its fast loops, which handle many PTEs at once. Each method below returns an
- * {@link Arbitrary}, which is jqwik's random generator. {@code combine(a, b).as(f)} draws from {@code a} and {@code b},
- * and passes the values to {@code f}.
+ * The actions of a random jqwik test that make a whole kernel call, such as munmap, on a range of pages. They run on a
+ * {@link Twin}: the specification and the implementation, stepped together. A {@code Machine m} is the specification's
+ * current state. The specification takes such a {@link Bulk} call one PTE at a time, and the implementation runs its
+ * fast loops, which handle many PTEs at once. Each method below returns an {@link Arbitrary}, which is jqwik's random
+ * generator. {@code combine(a, b).as(f)} draws from {@code a} and {@code b}, and passes the values to {@code f}.
  */
 final class RangeActions {
     private static final Arbitrary<Integer> LENGTHS = Arbitraries.of(1, 2, 3, 4, 6, 8, 12);
@@ -39,11 +40,14 @@ final class RangeActions {
             Arbitraries.frequency(Tuple.of(4, Prot.RW), Tuple.of(1, Prot.RO), Tuple.of(1, Prot.NONE));
 
     /**
-     * The weight of a range in which the call has work at every page. A range that begins without work has weight 1.
+     * The weight of a range in which the call has something to do at every page, such as a PTE for munmap to clear. A
+     * range with nothing to do at its first page has the weight 1.
      */
     private static final int WEIGHT_OF_USEFUL_RANGE = 100;
 
-    /** The weight of a range that begins with work, and may run on beyond it. */
+    /**
+     * The weight of a range in which the call has something to do at the first page, but perhaps not at later pages.
+     */
     private static final int WEIGHT_OF_OVERLONG_RANGE = 40;
 
     private final Bounds bounds;
@@ -55,7 +59,7 @@ final class RangeActions {
         }
     }
 
-    /** @param asTransformer gives the transformer that makes one call */
+    /** @param asTransformer wraps a call in a transformer, which is jqwik's name for the code that an action runs */
     RangeActions(Bounds bounds, Function<Op, Transformer<Twin>> asTransformer) {
         this.bounds = bounds;
         this.asTransformer = asTransformer;
@@ -77,6 +81,7 @@ final class RangeActions {
                 .withAction(5, call(m -> processes(m::alive).map(Bulk.Exit::new)));
     }
 
+    /** An action that draws a call for the current state, and makes it. jqwik does not shrink the call's arguments. */
     private Action.Dependent<Twin> call(Function<Machine, Arbitrary<Op>> calls) {
         return twin -> calls.apply(twin.machine()).map(asTransformer).dontShrink();
     }
@@ -84,17 +89,24 @@ final class RangeActions {
     // ---- The calls
 
     private Arbitrary<Op> mmap(Machine m) {
-        return combine(ranges(m, at -> !isMapped(m, at)), MOSTLY_TAGGED)
+        return combine(ranges(m, at -> !hasVma(m, at)), MOSTLY_TAGGED)
                 .as((range, mte) -> new Mmap(range.mm(), range.va(), range.len(), Prot.RW, mte));
     }
 
+    /** Faults in a range that has a VMA but no PTEs, and stores a value in each page. */
     private Arbitrary<Op> populate(Machine m) {
-        // The call takes consecutive frames, so the range is cut to the frames that exist from the first one on.
-        return combine(ranges(m, at -> isMapped(m, at) && !hasPte(m, at)), frames(m), below(bounds.data()))
-                .as((range, page, data) -> new Bulk.Populate(
-                        range.mm(), range.va(), Math.min(range.len(), bounds.pages() - page.index()), page, data));
+        // The call takes consecutive frames, so shorten the range if it would run past the machine's last frame.
+        return combine(ranges(m, at -> hasVma(m, at) && !hasPte(m, at)), frames(m), below(bounds.data()))
+                .as((range, firstFrame, data) -> {
+                    int len = Math.min(range.len(), bounds.pages() - firstFrame.index());
+                    return new Bulk.Populate(range.mm(), range.va(), len, firstFrame, data);
+                });
     }
 
+    /**
+     * Sets the memory tags of present pages, as a heap allocator would. Each page is divided into objects: one, two, or
+     * one for each granule (the unit that has a tag).
+     */
     private Arbitrary<Op> setTags(Machine m) {
         Arbitrary<Integer> objects = Arbitraries.of(1, Math.min(2, bounds.granules()), bounds.granules());
         return combine(ranges(m, at -> isPresent(m, at) && isTaggable(m, at)), objects, below(bounds.tags()))
@@ -107,7 +119,7 @@ final class RangeActions {
     }
 
     private Arbitrary<Op> swapIn(Machine m) {
-        return combine(ranges(m, at -> m.mm(at.mm()).swap(at.va()) != null), frames(m))
+        return combine(ranges(m, at -> isSwappedOut(m, at)), frames(m))
                 .as((range, page) -> new Bulk.SwapIn(range.mm(), range.va(), range.len(), page));
     }
 
@@ -124,12 +136,12 @@ final class RangeActions {
         Arbitrary<Integer> growth = Arbitraries.of(0, 0, 1, -1, -2);
         // "to" is drawn from the addresses and one extra value, which stands for no destination.
         return combine(ranges(m, at -> hasPte(m, at)), growth, below(bounds.vas() + 1))
-                .as((range, extra, to) -> new Bulk.Mremap(
-                        range.mm(),
-                        range.va(),
-                        range.len(),
-                        Math.max(1, Math.min(range.len() + extra, bounds.vas())),
-                        to < bounds.vas() ? Va.of(to) : null));
+                .as((range, extra, to) -> {
+                    // The new size is at least one page, and at most the whole address space.
+                    int newSize = Math.max(1, Math.min(range.len() + extra, bounds.vas()));
+                    Va destination = to < bounds.vas() ? Va.of(to) : null;
+                    return new Bulk.Mremap(range.mm(), range.va(), range.len(), newSize, destination);
+                });
     }
 
     private Arbitrary<Op> mprotect(Machine m) {
@@ -148,6 +160,8 @@ final class RangeActions {
      * that a fast loop meets a PTE at which it must stop. A few ranges lie anywhere.
      */
     private Arbitrary<Range> ranges(Machine m, Predicate<Address> hasWork) {
+        // For each start address, list the longest ranges with their weights. One of them is drawn, and then cut to a
+        // random length.
         List<Tuple2<Integer, Range>> longestRanges = new ArrayList<>();
         for (MmId mm : bounds.mmIds()) {
             for (Va va : bounds.vaIds()) {
@@ -187,27 +201,32 @@ final class RangeActions {
     }
 
     /**
-     * Draws the first id half of the time, and otherwise any id. So frames and slots are often reused while they still
-     * hold the tags of their last owner.
+     * Draws the first id half of the time, and otherwise any id. The first frame or slot is thus often reused while it
+     * still holds the tags of its last owner.
      */
     private static <T> Arbitrary<T> mostlyFirst(List<T> ids) {
         return below(2 * ids.size()).map(index -> ids.get(index < ids.size() ? index : 0));
     }
 
+    /** Draws a number from 0 to {@code count - 1}. */
     private static Arbitrary<Integer> below(int count) {
         return MmArbitraries.between(0, count - 1);
     }
 
-    private static boolean isMapped(Machine m, Address at) {
+    private static boolean hasVma(Machine m, Address at) {
         return m.mm(at.mm()).vmas().has(at.va());
     }
 
     private static boolean isTaggable(Machine m, Address at) {
-        return isMapped(m, at) && m.mm(at.mm()).vmas().at(at.va()).mte();
+        return hasVma(m, at) && m.mm(at.mm()).vmas().at(at.va()).mte();
     }
 
     private static boolean hasPte(Machine m, Address at) {
         return m.mm(at.mm()).ptes().has(at.va());
+    }
+
+    private static boolean isSwappedOut(Machine m, Address at) {
+        return m.mm(at.mm()).swap(at.va()) != null;
     }
 
     private static boolean isPresent(Machine m, Address at) {

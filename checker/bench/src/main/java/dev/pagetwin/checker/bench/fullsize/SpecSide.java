@@ -34,16 +34,25 @@ import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 
 /**
- * Runs the benchmark's calls on the specification, where each call is a series of small steps. This is too slow to
- * time. {@link Growth} runs it on a small process, to check that the timed implementations give the right result.
+ * Runs the benchmark's calls on the specification, where each call is a series of small steps. The specification is too
+ * slow to be worth timing. {@link Growth} runs it on a small process, to check that the timed implementations give the
+ * right result.
+ *
+ * <p>{@link Side} is the interface of the memory managers that the benchmark compares. {@code mm} is a process,
+ * {@code va} a virtual page, and {@code len} a number of pages. {@code page} and {@code slot} are the first of the
+ * consecutive free page frames or swap slots that a call is to use. {@code Op.Alloc.OK} tells a step that its
+ * allocation succeeds.
  */
 final class SpecSide implements Side {
+    /** The number of values that a memory tag (arm64's MTE) can have. */
     private static final int TAGS = 16;
     private static final int DATA_VALUES = 16;
     private static final int PROCESSES = 2;
+    /** The swap configuration: tags are saved when a page is written, and the swap device is synchronous. */
     private static final Profile PROFILE =
             new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, Profile.Device.SYNC);
 
+    /** The specification's state. It is immutable, so each step replaces it. */
     private Machine machine;
 
     SpecSide(int pages) {
@@ -58,6 +67,7 @@ final class SpecSide implements Side {
                 PROFILE));
     }
 
+    /** Takes one step, which must succeed. */
     private void step(Op op) {
         Outcome outcome = op.apply(machine);
         if (!outcome.result().equals(Result.OK)) {
@@ -76,6 +86,7 @@ final class SpecSide implements Side {
         step(new Mmap(MmId.of(mm), Va.of(va), len, Prot.RW, mte));
     }
 
+    /** Faults each page in for writing, and stores the value in it. */
     @Override
     public void populate(int mm, int va, int len, int page, int value) {
         for (int i = 0; i < len; i++) {
@@ -84,6 +95,7 @@ final class SpecSide implements Side {
         }
     }
 
+    /** Stores the benchmark's pattern of tags. {@code Stg} stores the tag of one granule, a 16-byte part of a page. */
     @Override
     public void tag(int mm, int va, int len) {
         for (int i = va; i < va + len; i++) {
@@ -107,6 +119,7 @@ final class SpecSide implements Side {
         zapUntilDone(mm);
     }
 
+    /** Clears one PTE after the other, until the running exit or munmap is complete. */
     private void zapUntilDone(int mm) {
         while (isInSystemCall(mm)) {
             step(new Zap(MmId.of(mm)));
@@ -129,7 +142,7 @@ final class SpecSide implements Side {
 
     @Override
     public void mremap(int mm, int va, int len, int to) {
-        step(new Mremap(MmId.of(mm), Va.of(va), len, len, Va.of(to)));
+        step(new Mremap(MmId.of(mm), Va.of(va), len, /* size= */ len, Va.of(to)));
         while (isInSystemCall(mm)) {
             step(new Mremap.MovePte(MmId.of(mm), Op.Alloc.OK));
         }
@@ -144,6 +157,7 @@ final class SpecSide implements Side {
                 throw new IllegalStateException("nothing at " + (va + i));
             }
             Pfn page = entry.page();
+            // Give the page a slot, replace its PTE with a swap entry, write the page, and free it.
             step(new Reclaim.AddToSwap(page, SlotId.of(slot + i)));
             step(new Reclaim.Unmap(MmId.of(mm), Va.of(va + i), Op.Alloc.OK, Op.Alloc.OK));
             step(new Reclaim.Writeback(page, Op.Alloc.OK));
@@ -154,6 +168,7 @@ final class SpecSide implements Side {
     @Override
     public void swapIn(int mm, int va, int len, int page) {
         for (int i = 0; i < len; i++) {
+            // The three steps of a swap fault. The read bypasses the swap cache.
             step(new SwapIn.Lookup(MmId.of(mm), Va.of(va + i)));
             step(new SwapIn.Read(MmId.of(mm), Pfn.of(page + i), /* bypass= */ true));
             step(new SwapIn.Map(MmId.of(mm)));
@@ -168,6 +183,7 @@ final class SpecSide implements Side {
         for (MmId mm : machine.mms().keys()) {
             for (Va va : machine.bounds().vaIds()) {
                 if (machine.mm(mm).ptes().get(va) instanceof Pte.Swap swap) {
+                    // Read the page into the swap cache, map it in place of the swap entry, and free its slot.
                     step(new Readahead(swap.slot(), Pfn.of(nextFreePfn)));
                     step(new Unuse(mm, va));
                     step(new FreeSwap(Pfn.of(nextFreePfn)));
@@ -178,6 +194,7 @@ final class SpecSide implements Side {
         step(new Swapoff.Finish(device));
     }
 
+    /** Describes the entry at an address. The benchmark compares this text with the other memory managers' texts. */
     @Override
     public String describe(int mm, int va) {
         if (!machine.alive(MmId.of(mm))) {
