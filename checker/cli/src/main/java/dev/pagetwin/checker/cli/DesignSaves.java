@@ -85,7 +85,7 @@ final class DesignSaves {
      */
     List<String> await(Stop stop) {
         Map<Path, String> latest = poll();
-        while (!stop.requested()) {
+        while (!stop.shouldStop()) {
             LockSupport.parkNanos(INTERVAL.toNanos());
             Map<Path, String> earlier = latest;
             latest = poll();

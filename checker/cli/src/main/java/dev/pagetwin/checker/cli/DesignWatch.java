@@ -98,12 +98,12 @@ final class DesignWatch {
         DesignSaves saves = new DesignSaves(designOptions.watchedPaths());
         while (true) {
             boolean finished = runRound(saves);
-            if (finished && !command.stop().requested()) {
+            if (finished && !command.stop().shouldStop()) {
                 printLine("watch: waiting for a save; Ctrl-C ends");
             }
             // Wait for a save or Ctrl-C. After a round that a save has cancelled, the changed files are known already.
             List<String> changed = saves.await(command.stop());
-            if (command.stop().requested()) {
+            if (command.stop().shouldStop()) {
                 return exitCode;
             }
             printLine("");
@@ -175,7 +175,7 @@ final class DesignWatch {
     }
 
     private boolean isStoppedOrOutdated(DesignSaves saves) {
-        return command.stop().requested() || saves.hasChanged();
+        return command.stop().shouldStop() || saves.hasChanged();
     }
 
     /** Warns if the cancelled round has left a counterexample file, and returns the exception that ends the round. */

@@ -136,7 +136,7 @@ final class HuntCommand extends Command {
             HuntReport.Row row = huntBug(bug, label, blesser, reporter);
             // caught() is the result of the search, whether or not it has found the bug.
             boolean wasFound = row.caught().counterexample() != null;
-            if (!wasFound && stop().requested()) {
+            if (!wasFound && stop().shouldStop()) {
                 // This search was cut short, so the bug gets no row and counts as unsearched.
                 break;
             }
@@ -205,7 +205,7 @@ final class HuntCommand extends Command {
             if (blesser != null) {
                 fileNotes.add(tryBless(blesser, bug, cex));
             }
-        } else if (!stop().requested()) {
+        } else if (!stop().shouldStop()) {
             String reason = "not found in " + detection.steps() + " random steps in " + bug.preset();
             tests.add(resultOfMissedBug(bug.id(), reason));
         }
@@ -249,7 +249,7 @@ final class HuntCommand extends Command {
     private String tryBless(Bless blesser, SeededBug bug, Counterexample cex) {
         // UNFINISHED means that shrinking has stopped early. After Ctrl-C, such a counterexample may be far longer than
         // necessary, and must not be committed.
-        boolean shrinkingWasInterrupted = cex.minimal().claim() == Minimal.Claim.UNFINISHED && stop().requested();
+        boolean shrinkingWasInterrupted = cex.minimal().claim() == Minimal.Claim.UNFINISHED && stop().shouldStop();
         if (shrinkingWasInterrupted) {
             return "not blessed: interrupted";
         }

@@ -138,7 +138,7 @@ final class ReviewCommand extends Command {
             // handle that race is searched.
             List<CopyRace> race = CopyRace.answers(newAnswers(reporter));
             race.forEach(row -> writeCounterexample(row.answer()));
-            report = new TagStorageReport(questions, grid, race, /* interrupted= */ stop().requested());
+            report = new TagStorageReport(questions, grid, race, /* interrupted= */ stop().shouldStop());
             show(report.raceLines(paint()), reporter);
         }
         return printVerdict(report::json, report.sentence(), report.verdict());
@@ -219,20 +219,20 @@ final class ReviewCommand extends Command {
             alternatives.add(answers.checkAlternative(
                     review, design, answer -> showAnswer(answer.preset().name(), answer, reporter)));
         }
-        return new ReviewReport(review, seriesAnswers, proposals, alternatives, stop().requested());
+        return new ReviewReport(review, seriesAnswers, proposals, alternatives, stop().shouldStop());
     }
 
     /** Prints the answer to one question, or the result for one preset. */
     private void showAnswer(String subject, Answer answer, ProgressReporter reporter) {
         // A search that Ctrl-C cut short has no answer to print. The verdict line counts such questions.
         boolean isConclusive = answer.counterexample() != null || answer.complete();
-        if (!stop().requested() || isConclusive) {
+        if (!stop().shouldStop() || isConclusive) {
             show(ReviewReport.lines(subject, answer, paint()), reporter);
         }
     }
 
     private void showUnlessInterrupted(List<String> lines, ProgressReporter reporter) {
-        if (!stop().requested()) {
+        if (!stop().shouldStop()) {
             show(lines, reporter);
         }
     }

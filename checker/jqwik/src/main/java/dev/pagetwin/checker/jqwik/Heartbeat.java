@@ -40,7 +40,7 @@ final class Heartbeat implements Stop, Progress {
     }
 
     @Override
-    public boolean requested() {
+    public boolean shouldStop() {
         printIfDue();
         return false;
     }

@@ -175,7 +175,7 @@ public final class Answers {
     }
 
     private boolean isCancelled() {
-        return stop.requested();
+        return stop.shouldStop();
     }
     
     /** Searches the bug's preset for that bug alone. */

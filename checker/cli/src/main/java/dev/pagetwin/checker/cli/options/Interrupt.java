@@ -32,7 +32,7 @@ public final class Interrupt implements Stop {
     }
 
     @Override
-    public boolean requested() {
+    public boolean shouldStop() {
         return requested;
     }
 

@@ -158,7 +158,7 @@ public final class Reports {
             // Mark the failures that the baseline lists as known.
             result = knownFailures.apply(rawResult);
             // A Ctrl-C after an early verdict does not count as an interruption, since that verdict still stands.
-            wasInterrupted = context.stop().requested() && !progress.hasPrintedVerdict;
+            wasInterrupted = context.stop().shouldStop() && !progress.hasPrintedVerdict;
         } catch (BadInput | Unsupported e) {
             if (!bisect) {
                 throw e;

@@ -184,7 +184,7 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
         }
 
         private boolean isOutOfBudget() {
-            return runs >= maxRuns || stop.requested();
+            return runs >= maxRuns || stop.shouldStop();
         }
 
         /** Records and reports that a stage has been searched in full, unless the search ended during it. */

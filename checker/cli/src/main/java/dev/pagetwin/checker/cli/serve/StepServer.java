@@ -115,7 +115,7 @@ public final class StepServer implements AutoCloseable {
 
     /** Blocks until the user interrupts the command. The server's own threads answer requests meanwhile. */
     public void serveUntil(Stop stop) {
-        while (!stop.requested()) {
+        while (!stop.shouldStop()) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
         }
     }

@@ -10,5 +10,5 @@ public interface Stop {
     Stop NEVER = () -> false;
 
     /** Whether cancellation was requested. Must be cheap and thread-safe. */
-    boolean requested();
+    boolean shouldStop();
 }

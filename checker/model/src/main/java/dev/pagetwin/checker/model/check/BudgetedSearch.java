@@ -153,7 +153,7 @@ final class BudgetedSearch {
         boolean userHasSetSteps = context.budget().steps() != null;
         return !userHasSetSteps
                 && extraSteps < MAX_EXTENSIONS * STEPS_PER_EXTENSION
-                && !context.stop().requested()
+                && !context.stop().shouldStop()
                 && hasCoverageGap();
     }
 

@@ -144,7 +144,7 @@ public record ExhaustiveCheck(
         List<String> notes = notes(questions, rows, failed);
         List<String> tableNotes = List.of();
         if (tableFile != null) {
-            tableFile.finish(notSearched, context.stop().requested());
+            tableFile.finish(notSearched, context.stop().shouldStop());
             tableNotes = tableFile.notes();
         }
         notes.addAll(tableNotes);
@@ -189,7 +189,7 @@ public record ExhaustiveCheck(
                 }
             }
             rows.add(row);
-            if (row.failing() != null || context.stop().requested()) {
+            if (row.failing() != null || context.stop().shouldStop()) {
                 break;
             }
         }

@@ -36,7 +36,7 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
         Replays replays = new Replays(selected, compare);
         List<TestResult> tests = new ArrayList<>();
         for (Path file : files) {
-            if (context.stop().requested()) {
+            if (context.stop().shouldStop()) {
                 break;
             }
             context.progress().at(String.valueOf(file.getFileName()), tests.size(), files.size());

@@ -230,7 +230,7 @@ public final class RandomCheck {
                 search.coverage(),
                 failure,
                 System.nanoTime() - startNanos,
-                /* interrupted= */ context.stop().requested(),
+                /* interrupted= */ context.stop().shouldStop(),
                 untested);
         return result(report, summary(report, selectedPresets, schedule.leftOut(search.runs())), budgeted.throughput());
     }
@@ -240,7 +240,7 @@ public final class RandomCheck {
      * user has interrupted the check or asked for a short check.
      */
     private CoreReport checkCore(BudgetedSearch search) {
-        if (context.stop().requested()) {
+        if (context.stop().shouldStop()) {
             return CoreReport.NONE;
         }
         boolean isBelowDefaultBudget = search.shareOfDefault() < 1;

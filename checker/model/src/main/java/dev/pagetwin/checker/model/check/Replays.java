@@ -83,7 +83,7 @@ public final class Replays {
     static Replays of(List<Path> files, @Nullable Design target, Compare compare, RunContext context) {
         Replays replays = new Replays(target, compare);
         for (Path file : files) {
-            if (context.stop().requested()) {
+            if (context.stop().shouldStop()) {
                 break;
             }
             context.progress().at("replaying " + file.getFileName(), replays.tests.size(), files.size());

@@ -36,7 +36,7 @@ record Shrinking(Path path, CexFile original, RunContext context) {
 
     /** The exhaustive search for the shortest counterexample did not finish. */
     RunResult notProven() {
-        String reason = context.stop().requested() ? "interrupted" : "a limit was reached";
+        String reason = context.stop().shouldStop() ? "interrupted" : "a limit was reached";
         return result(
                 ModelVerdicts.judge(
                         new Shrunk(original.name(), /* finished= */ false, "not proven minimal: " + reason)),
@@ -61,7 +61,7 @@ record Shrinking(Path path, CexFile original, RunContext context) {
                     List.of(ModelVerdicts.judge(new UnusableFile(file.toString(), "not written"))),
                     Counterexamples.print(shrunk).lines().toList());
         }
-        boolean stopped = context.stop().requested();
+        boolean stopped = context.stop().shouldStop();
         String note = "";
         if (stopped) {
             note = ", interrupted";

@@ -44,7 +44,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
         List<Supplier<List<PlannedRun>>> plans = WorkerPool.inOrder(
                 threads,
                 parts.size(),
-                index -> context.stop().requested()
+                index -> context.stop().shouldStop()
                         ? List.of()
                         : parts.get(index).runs(context.seed()),
                 /* isLast= */ plan -> false);
@@ -84,7 +84,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
     }
 
     private static Outcome execute(PlannedRun run, BudgetedSearch search, Stop stop) {
-        if (stop.requested()) {
+        if (stop.shouldStop()) {
             return new Outcome(/* hasRun= */ false, /* failure= */ null, /* isNew= */ false);
         }
         RandomSearch.Found failure = run.execute();

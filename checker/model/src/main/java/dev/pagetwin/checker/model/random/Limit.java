@@ -27,6 +27,6 @@ public record Limit(long steps, long nanos, Stop stop) {
     }
 
     public boolean reached(long stepsDone) {
-        return stepsDone >= steps || stop.requested() || (nanos != Long.MAX_VALUE && System.nanoTime() - nanos >= 0);
+        return stepsDone >= steps || stop.shouldStop() || (nanos != Long.MAX_VALUE && System.nanoTime() - nanos >= 0);
     }
 }

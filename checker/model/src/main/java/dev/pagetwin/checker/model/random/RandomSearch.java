@@ -99,7 +99,7 @@ public final class RandomSearch {
      * @throws Unsupported if a failure does not repeat
      */
     public @Nullable Found run(long seed, Limit limit, Progress progress, Predicate<Found> wanted) {
-        while (runs < schedule.replays() && !limit.stop().requested()) {
+        while (runs < schedule.replays() && !limit.stop().shouldStop()) {
             progress.at("replaying seeded bugs", 0, limit.steps());
             int count = (int) Math.min(RUNS_PER_BATCH, schedule.replays() - runs);
             RunBatch.Executed replays = new RunBatch(seed, runs, count, /* maxSteps= */ Long.MAX_VALUE).execute(schedule, found -> {
@@ -114,7 +114,7 @@ public final class RandomSearch {
         }
         long stepsBefore = coverage.steps();
         // The first round starts even if the replays have used up a short time limit.
-        boolean isFirstRound = limit.steps() > 0 && !limit.stop().requested();
+        boolean isFirstRound = limit.steps() > 0 && !limit.stop().shouldStop();
         while (isFirstRound || !limit.reached(coverage.steps() - stepsBefore)) {
             isFirstRound = false;
             long stepsSpent = coverage.steps() - stepsBefore;

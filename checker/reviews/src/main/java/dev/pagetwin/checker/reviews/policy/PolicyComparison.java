@@ -24,7 +24,7 @@ public record PolicyComparison(Size size, long seed, List<PolicyMeasurement> row
         int totalRuns = runs();
         for (Workload workload : Workload.values()) {
             for (Supplier<Policy> policy : Policies.ALL) {
-                if (stop.requested()) {
+                if (stop.shouldStop()) {
                     return new PolicyComparison(size, seed, List.copyOf(rows));
                 }
                 Policy instance = policy.get();

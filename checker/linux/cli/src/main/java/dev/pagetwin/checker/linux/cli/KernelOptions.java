@@ -75,7 +75,7 @@ final class KernelOptions {
             return new Setup.Prepared(
                     prepared.image(), prepared.vm().withParameters(append).withSettings(parsed));
         } catch (SetupException e) {
-            throw command.stop().requested()
+            throw command.stop().shouldStop()
                     ? new Unsupported("INCONCLUSIVE: interrupted during setup")
                     : new BadInput(String.valueOf(e.getMessage()));
         }

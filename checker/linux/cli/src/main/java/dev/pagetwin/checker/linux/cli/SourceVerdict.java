@@ -155,7 +155,7 @@ final class SourceVerdict {
             return report(result, /* undecidedLeaks= */ List.of(), /* baseFailures= */ Set.of());
         }
         Set<String> baseFailures = new TreeSet<>(base.names());
-        if (!base.hasLeak() || context.stop().requested()) {
+        if (!base.hasLeak() || context.stop().shouldStop()) {
             return report(result, /* undecidedLeaks= */ List.of(), baseFailures);
         }
 

@@ -104,7 +104,7 @@ public final class DesignColumn implements Column {
         // The callback returns why a case is skipped, or null. We can only find that out by running the case, so the
         // callback runs it and stores the result too.
         RunnableCases runnable = RunnableCases.of(test, PAGE_SIZE, testCase -> {
-            if (stop.requested()) {
+            if (stop.shouldStop()) {
                 return "interrupted";
             }
             int cases = test.cases().size();
@@ -245,7 +245,7 @@ public final class DesignColumn implements Column {
 
     @Override
     public boolean isComplete(Litmus.Case testCase) {
-        return !runsOf(testCase).isIncomplete() && !stop.requested();
+        return !runsOf(testCase).isIncomplete() && !stop.shouldStop();
     }
 
     /** Names the operations of the shortest run with this outcome. Empty if the case has no other outcome. */
@@ -354,7 +354,7 @@ public final class DesignColumn implements Column {
                     "the design fails in " + failed + " of "
                             + Phrases.count(test.cases().size(), "case")));
         }
-        return LitmusVerdicts.judge(new Outcomes(table(), brokenClaims, keptRuns, stop.requested(), modelLimits()));
+        return LitmusVerdicts.judge(new Outcomes(table(), brokenClaims, keptRuns, stop.shouldStop(), modelLimits()));
     }
 
     /** Whether at least one run of a family meets the test's {@code assume} lines. */
@@ -449,7 +449,7 @@ public final class DesignColumn implements Column {
         statements.addAll(runnable.statements());
         List<String> lines = new ArrayList<>();
         statements.forEach(statement -> lines.addAll(Wrap.words("  - ", statement)));
-        if (!stop.requested()) {
+        if (!stop.shouldStop()) {
             // Show the state of the pages at the end of the first case. This runs that case once more.
             lines.addAll(EndState.lines(table.test(), runner));
         }

@@ -94,7 +94,7 @@ public final class LitmusDesigns {
     private RunResult runAlone(List<Litmus> tests) {
         List<TestResult> results = new ArrayList<>();
         for (Litmus test : tests) {
-            if (context.stop().requested()) {
+            if (context.stop().shouldStop()) {
                 break;
             }
             if (designs.size() == 1) {

@@ -247,7 +247,7 @@ public final class KernelSummary {
             caveats.add(accepted.size() + " accepted by --baseline");
         }
         RunResult afterBaseline = context.baseline().apply(new RunResult(results, List.of()));
-        boolean interrupted = context.stop().requested();
+        boolean interrupted = context.stop().shouldStop();
         // An interrupted run must not pass. RunResult.interrupted() returns results that ensure this.
         List<TestResult> finalResults = (interrupted ? afterBaseline.interrupted() : afterBaseline).tests();
         return new KernelReport(
@@ -527,7 +527,7 @@ public final class KernelSummary {
             return results;
         }
         // An interrupted run has not got to all code, so it cannot say what never runs.
-        boolean interrupted = stop.requested();
+        boolean interrupted = stop.shouldStop();
         CoverageReport report = interrupted ? withoutGaps(measured) : measured;
         TestResult coverageResult = VerdictTable.judge(new LineCoverage(gate, report));
         line(Topic.COVERAGE, report.summary() + (interrupted ? "; the run was interrupted" : ""));

@@ -67,7 +67,7 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
                 ranOnBase.or(base.coverage());
             } catch (GuestException e) {
                 TestResult ended = VerdictTable.judge(
-                        new GuestError(name, e, run.context().stop().requested()));
+                        new GuestError(name, e, run.context().stop().shouldStop()));
                 run.summary().show(ended.withDetail(String.join("\n", ProgramReport.excerpt(running.output()))));
             }
         });

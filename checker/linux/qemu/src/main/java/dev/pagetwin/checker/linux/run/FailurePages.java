@@ -102,7 +102,7 @@ public record FailurePages(KernelRun run) {
         VmConfig baseVm = run.target().base();
         Runner base = run.base();
         Stop stop = run.context().stop();
-        if (stop.requested()) {
+        if (stop.shouldStop()) {
             return StateTable.unread("No page was read, since the run was interrupted.");
         }
         if (base != null && baseVm != null) {

@@ -53,7 +53,7 @@ record IndexCache(KernelRun run) {
         Index index = store.read(name, Index.class);
         if (index == null) {
             index = buildIndex(baseCampaign, base.functions(), counterexamples, budget);
-            if (!run.context().stop().requested()) {
+            if (!run.context().stop().shouldStop()) {
                 store.write(name, index);
             }
         }

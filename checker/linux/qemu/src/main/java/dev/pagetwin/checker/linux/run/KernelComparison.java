@@ -49,11 +49,11 @@ public final class KernelComparison implements OpenKernel {
         Map<String, JointTable> tables = new LinkedHashMap<>();
         Map<String, KernelSummary> kernelSummaries = new LinkedHashMap<>();
         kernels.forEach((name, target) -> {
-            if (!context.stop().requested()) {
+            if (!context.stop().shouldStop()) {
                 kernelSummaries.put(name, runOn(name, target, tests, tables, context));
             }
         });
-        AddedColumns added = designs == null || context.stop().requested()
+        AddedColumns added = designs == null || context.stop().shouldStop()
                 ? AddedColumns.NONE
                 : designs.addTo(tables, tests.litmus(), context);
         RunResult designResult = added.run();

@@ -61,7 +61,7 @@ public final class KernelReplay {
     public void replay(List<KernelInput> inputs, boolean strict, Debugger debugger) {
         OverallProgress.stage(context, /* share= */ 1);
         List<Finding> baseFailures = new ArrayList<>();
-        for (int i = 0; i < inputs.size() && !context.stop().requested(); i++) {
+        for (int i = 0; i < inputs.size() && !context.stop().shouldStop(); i++) {
             context.progress().at("replaying", i, inputs.size());
             baseFailures.addAll(replayInput(inputs.get(i), strict, debugger));
         }

@@ -118,7 +118,7 @@ public record KernelRun(
             run = probe(target, runner, base, context, summary);
             run.execute(command);
         } catch (GuestException e) {
-            summary.add(new GuestError("guest", e, context.stop().requested()));
+            summary.add(new GuestError("guest", e, context.stop().shouldStop()));
         } catch (Runner.Crash crash) {
             // The kernel has crashed with no test call made. Add two results: the crash, and the fact that it has
             // prevented the tests.
@@ -333,7 +333,7 @@ public record KernelRun(
     void findFixed(List<Finding> baseFailures) {
         if (regressions.isEmpty()
                 && summary.tests().stream().noneMatch(context::fails)
-                && !context.stop().requested()) {
+                && !context.stop().shouldStop()) {
             List<Finding> fixes = new ArrayList<>();
             for (Finding baseFailure : baseFailures) {
                 Finding fix = confirmFix(baseFailure);

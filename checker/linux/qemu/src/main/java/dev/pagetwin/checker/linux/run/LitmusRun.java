@@ -101,13 +101,13 @@ final class LitmusRun {
 
         /** Whether the sweep should stop, because a new bug was found or the user has interrupted the run. */
         @Override
-        public boolean requested() {
+        public boolean shouldStop() {
             return triage.endedEarly();
         }
 
         @Override
         public boolean interrupted() {
-            return run.context().stop().requested();
+            return run.context().stop().shouldStop();
         }
     }
 
@@ -127,7 +127,7 @@ final class LitmusRun {
         boolean completed = false;
         try {
             OutcomeTable<Sweep> table = sweep(exhaustive, share);
-            completed = !run.context().stop().requested();
+            completed = !run.context().stop().shouldStop();
             run.runner().coverage().or(table.tested().results().coverage());
             new SweptTest(run, built, debugger, triage, table).addToSummary(runnable.statements());
         } finally {
@@ -144,7 +144,7 @@ final class LitmusRun {
      */
     private void annotateNewBug(int earlierResults) {
         Bug bug = triage.newBug();
-        if (bug == null || triage.withholdsAny() || run.context().stop().requested()) {
+        if (bug == null || triage.withholdsAny() || run.context().stop().shouldStop()) {
             return;
         }
         List<TestResult> results = run.summary().tests();

@@ -35,7 +35,7 @@ final class RaceStacks {
     static Bug addTo(Bug bug, Runner runner, Stop stop) {
         Finding finding = bug.finding();
         List<Integer> races = firstCalls(finding.program());
-        if (!bug.isNew() || races.isEmpty() || stop.requested()) {
+        if (!bug.isNew() || races.isEmpty() || stop.shouldStop()) {
             return bug;
         }
         List<String> detail = new ArrayList<>();

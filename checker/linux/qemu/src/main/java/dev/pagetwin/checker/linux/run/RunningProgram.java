@@ -46,7 +46,7 @@ final class RunningProgram {
                 String activity = name + ", start time " + (start + 1) + ", " + instructions / 1_000_000
                         + " million instructions";
                 context.progress().at(activity, 0, 0);
-                return !context.stop().requested();
+                return !context.stop().shouldStop();
             }
 
             @Override

@@ -185,7 +185,7 @@ record SweptTest(
     private List<String> kernelLog() {
         List<Recording> recordings = new ArrayList<>();
         for (Program example : table.examples()) {
-            if (run.context().stop().requested()) {
+            if (run.context().stop().shouldStop()) {
                 return List.of();
             }
             recordings.add(debugger.record(List.of(example)));

@@ -122,7 +122,7 @@ final class Triage implements Scheduler.Listener {
             completed = true;
             // An interrupt leaves differences unconfirmed. Return null then, so that the report does not claim that
             // there are no differences.
-            return context.stop().requested() ? null : comparison;
+            return context.stop().shouldStop() ? null : comparison;
         } finally {
             // Add the search's coverage to the run's coverage, even if QEMU has failed.
             run.runner().coverage().or(corpus.total().coverage());
@@ -139,7 +139,7 @@ final class Triage implements Scheduler.Listener {
         begin(engine);
         try {
             scheduler.runUntil(steps, engine, this);
-            return hasNewBug || context.stop().requested();
+            return hasNewBug || context.stop().shouldStop();
         } catch (RuntimeException e) {
             engine.close();
             run.runner().coverage().or(corpus.total().coverage());
@@ -274,12 +274,12 @@ final class Triage implements Scheduler.Listener {
 
     /** Whether a failure or an interrupt has ended the search. */
     boolean endedEarly() {
-        return context.stop().requested() || (failFast && hasNewBug);
+        return context.stop().shouldStop() || (failFast && hasNewBug);
     }
 
     /** Whether the search should stop now: it has ended early, or the time of {@code --for} is up. */
     @Override
-    public boolean requested() {
+    public boolean shouldStop() {
         Duration time = context.budget().time();
         return endedEarly() || (time != null && elapsedMillis() >= time.toMillis());
     }

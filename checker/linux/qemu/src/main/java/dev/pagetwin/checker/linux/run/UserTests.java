@@ -111,7 +111,7 @@ public record UserTests(
      */
     public void run(KernelRun run, @Nullable Built built, double share) {
         Debugger debugger = new Debugger(run, DebugRequest.NONE, built == null ? null : built.kernels());
-        for (int i = 0; i < litmus.size() && !run.context().stop().requested(); i++) {
+        for (int i = 0; i < litmus.size() && !run.context().stop().shouldStop(); i++) {
             int testsLeft = litmus.size() - i;
             new LitmusRun(run, built, debugger, litmus.get(i)).run(exhaustive, share / testsLeft);
         }
@@ -121,7 +121,7 @@ public record UserTests(
                     .ifPresent(note -> run.summary().line(Topic.NOTE, note));
         }
         BitSet ranOnBase = built == null ? new BitSet() : built.ranOnBase();
-        for (int i = 0; i < compiled.size() && !run.context().stop().requested(); i++) {
+        for (int i = 0; i < compiled.size() && !run.context().stop().shouldStop(); i++) {
             BitSet baseInstructions = compiled.get(i).run(run);
             ranOnBase.or(baseInstructions);
         }

@@ -60,7 +60,7 @@ public interface Engine extends AutoCloseable {
             this.stepsAlone = stepsAlone;
             AtomicBoolean closedFlag = new AtomicBoolean();
             this.closed = closedFlag;
-            this.newWorker = thread -> new Worker(kernels, () -> closedFlag.get() || stop.requested());
+            this.newWorker = thread -> new Worker(kernels, () -> closedFlag.get() || stop.shouldStop());
             this.helpers = threads > 1 ? Executors.newFixedThreadPool(threads - 1) : null;
         }
 

@@ -148,8 +148,8 @@ public final class IndexBuilder implements Scheduler.Listener {
 
     /** Whether the search is to stop. */
     @Override
-    public boolean requested() {
-        return stop.requested();
+    public boolean shouldStop() {
+        return stop.shouldStop();
     }
 
     @Override

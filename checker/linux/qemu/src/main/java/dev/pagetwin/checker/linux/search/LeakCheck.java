@@ -58,7 +58,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
         List<Outcome> outcomes = new ArrayList<>();
         List<Program> batch = new ArrayList<>();
         // The loop also ends if a stop is requested.
-        for (int i = 0; i < programs.size() && !worker.requested(); i++) {
+        for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {
             if (batch.isEmpty()) {
                 runner.reset(programs.get(i).setup());
             }
@@ -96,7 +96,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             Finding finding = new Finding(
                     programsRun.subList(0, programsRun.size() - 1), programsRun.get(programsRun.size() - 1), crash);
             worker.result().failures().add(new JobResult.Failed(finding));
-        } else if ((crash != null || !raised.isEmpty()) && !worker.requested()) {
+        } else if ((crash != null || !raised.isEmpty()) && !worker.shouldStop()) {
             List<Program> unexplained = new ArrayList<>(programs);
             List<Program> suspects = programs.size() == 1 ? List.of() : runner.suspects(programs, raised);
             for (Program suspect : suspects) {

@@ -31,7 +31,7 @@ public final class Scheduler {
 
     private static final int PERCENT = 100;
 
-    /** Watches a search. The search ends when {@link #requested} returns true. */
+    /** Watches a search. The search ends when {@link #shouldStop} returns true. */
     public interface Listener extends Stop {
         /** Takes the result of a job, and returns the steps that judging its failures has cost. */
         long take(Strategy strategy, JobResult result);
@@ -111,7 +111,7 @@ public final class Scheduler {
      */
     public static void runAll(Source source, Engine engine, Stop stop) {
         Deque<Job> submitted = new ArrayDeque<>();
-        while (!stop.requested()) {
+        while (!stop.shouldStop()) {
             // Submit jobs while there is room and the source has any. Otherwise wait for the oldest job.
             Job job = submitted.size() < JOBS_AHEAD ? source.next() : null;
             if (job != null) {
@@ -135,7 +135,7 @@ public final class Scheduler {
     public void run(Engine engine, SearchBudget budget, Listener listener) {
         try (engine) {
             runUntil(budget.steps(), engine, listener);
-            if (budget.extended() > spent && !listener.requested() && listener.wantsMore(corpus)) {
+            if (budget.extended() > spent && !listener.shouldStop() && listener.wantsMore(corpus)) {
                 runUntil(budget.extended(), engine, listener);
             }
         } finally {
@@ -151,7 +151,7 @@ public final class Scheduler {
      * @throws GuestException if QEMU fails
      */
     public void runUntil(long limit, Engine engine, Listener listener) {
-        while (spent < limit && !listener.requested()) {
+        while (spent < limit && !listener.shouldStop()) {
             listener.progress(spent, limit);
             submitJobs(limit, engine);
             if (running.isEmpty()) {

@@ -78,7 +78,7 @@ public final class Visit {
         @Override
         public void run(Worker worker) {
             for (int i = 0; i < plans.size(); i++) {
-                boolean stopRequested = worker.requested();
+                boolean stopRequested = worker.shouldStop();
                 if (stopRequested) {
                     return;
                 }

@@ -83,7 +83,7 @@ public final class Worker implements Stop {
                 result.branches().addAll(outcome.trace().branches());
             });
             base = theirs == null ? null : new Subject(theirs, this::addBaseBranches);
-            if (!requested()) {
+            if (!shouldStop()) {
                 job.run(this);
             }
             result.coverage().or(ours.coverage());
@@ -148,7 +148,7 @@ public final class Worker implements Stop {
 
     /** Whether the job has used {@code limit} steps, or a stop is requested. */
     public boolean hasSpent(long limit) {
-        return steps() >= limit || requested();
+        return steps() >= limit || shouldStop();
     }
 
     /** The steps that the current job has used on both kernels. */
@@ -158,8 +158,8 @@ public final class Worker implements Stop {
 
     /** Whether the search is to stop. */
     @Override
-    public boolean requested() {
-        return stop.requested();
+    public boolean shouldStop() {
+        return stop.shouldStop();
     }
 
     public void count(Counter counter, long count) {

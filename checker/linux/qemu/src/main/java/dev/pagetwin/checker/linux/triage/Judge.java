@@ -210,7 +210,7 @@ public final class Judge {
                         && asked.answer() != Answer.FAILS);
         // The inquiry looks for harm to the base while it tries other timings. But it may have skipped that question,
         // stopped at the first timing that fails, or been interrupted. The timings must then be checked here.
-        boolean timingsAreUnchecked = !inquiryTriedAllTimings || stop.requested();
+        boolean timingsAreUnchecked = !inquiryTriedAllTimings || stop.shouldStop();
         if (timingsAreUnchecked && !(judgement instanceof Known)) {
             checkOtherTimingsForHarm(judgement.finding());
         }
@@ -228,9 +228,9 @@ public final class Judge {
         if (unpatched == null || !Timing.affects(finding)) {
             return;
         }
-        if (stop.requested()
+        if (stop.shouldStop()
                 || Timing.variants(unpatched, finding, Timing.BUDGET)
-                        .anyMatch(variant -> stop.requested() || showsSecurityBug(unpatched, variant))) {
+                        .anyMatch(variant -> stop.shouldStop() || showsSecurityBug(unpatched, variant))) {
             harmfulWhenRetimed.add(finding);
         }
     }
@@ -265,7 +265,7 @@ public final class Judge {
             judgement = compareWithKnownBugs(found, /* shrink= */ false, log);
         }
         // Work that was cut short may have stopped before it showed the bug to be a known one.
-        return judgement instanceof New && stop.requested()
+        return judgement instanceof New && stop.shouldStop()
                 ? new Unconfirmed(judgement.finding(), Reason.INTERRUPTED)
                 : judgement;
     }
@@ -375,7 +375,7 @@ public final class Judge {
     /** Tries variants on the base, unless the failure is a known bug and its programs never run the patch. */
     private Judgement inquire(Runner unpatched, Finding finding, List<Attempt> log) {
         watcher.accept("trying it on the base");
-        if (stop.requested()) {
+        if (stop.shouldStop()) {
             return new Unconfirmed(finding, Reason.INTERRUPTED);
         }
         // cut() drops the calls after the failure.

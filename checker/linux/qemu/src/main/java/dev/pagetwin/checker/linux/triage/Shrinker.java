@@ -249,7 +249,7 @@ public final class Shrinker {
 
     /** Whether shrinking is interrupted, or has used up the small budget for what looks like a known bug. */
     private boolean shouldGiveUp() {
-        if (stop.requested()) {
+        if (stop.shouldStop()) {
             return true;
         }
         return spent() > BUDGET_IF_KNOWN && looksKnown.test(new Finding(earlier, program, failure));

@@ -222,13 +222,13 @@ public final class FakeSearch implements Scheduler.Listener {
     public long take(Strategy strategy, JobResult result) {
         results.add(result);
         result.failures().stream()
-                .takeWhile(unused -> !requested())
+                .takeWhile(unused -> !shouldStop())
                 .forEach(failed -> bugs.add(failed.earlier(), failed.program(), failed.ours()));
         return 0;
     }
 
     @Override
-    public boolean requested() {
+    public boolean shouldStop() {
         return done.test(this);
     }
 

@@ -180,7 +180,7 @@ final class ShortestRun {
         if (exhausted || refused.contains(candidate)) {
             return null;
         }
-        if (trials == budget.trials() || budget.stop().requested()) {
+        if (trials == budget.trials() || budget.stop().shouldStop()) {
             exhausted = true;
             return null;
         }

@@ -144,7 +144,7 @@ public final class SizeShrinker {
                     wantedFailure,
                     trial,
                     // The minimiser stops at its own limit, or when the work is used up, or at an interrupt.
-                    ShrinkBudget.DEFAULT.or(() -> workLeft <= 0 || stop.requested()));
+                    ShrinkBudget.DEFAULT.or(() -> workLeft <= 0 || stop.shouldStop()));
         } catch (NoFailureToShrink e) {
             throw design.notRepeated();
         }
@@ -386,7 +386,7 @@ public final class SizeShrinker {
 
     /** Runs a candidate if the budget allows. Returns null unless it has the wanted failure. */
     private @Nullable Run attempt(SizedRun candidate) {
-        if (stop.requested()) {
+        if (stop.shouldStop()) {
             workLeft = 0;
         }
         List<Op> ops = candidate.ops();

@@ -50,7 +50,7 @@ public final class CoreExplorer {
         Queue<Pending> queue = new ArrayDeque<>(List.of(new Pending(core.start(), List.of())));
         Set<BitSet> seen = new HashSet<>(Set.of(factsOf(core.start())));
         Set<String> stepsTaken = new TreeSet<>();
-        while (!queue.isEmpty() && !stop.requested()) {
+        while (!queue.isEmpty() && !stop.shouldStop()) {
             Pending current = queue.remove();
             String broken = CoreRecords.brokenInvariant(current.state());
             if (broken != null) {

@@ -115,7 +115,7 @@ public final class Search {
 
     /** Checks for an interrupt and for the memory limit, and records either in {@link #stopReason}. */
     private boolean isWithinLimits() {
-        if (options.stop().requested()) {
+        if (options.stop().shouldStop()) {
             stopReason = "interrupted";
         } else if (bytes.get() > options.memory()) {
             stopReason = outOfMemory();

@@ -80,7 +80,7 @@ final class Saves implements AutoCloseable {
     Saved await(Stop stop) {
         SortedSet<Path> kernelFiles = new TreeSet<>();
         Stamps latest = stampsOfLastRun;
-        while (!stop.requested()) {
+        while (!stop.shouldStop()) {
             LockSupport.parkNanos(QUIET.toNanos());
             List<Path> changedSources = tree == null ? List.of() : tree.take();
             kernelFiles.addAll(changedSources);

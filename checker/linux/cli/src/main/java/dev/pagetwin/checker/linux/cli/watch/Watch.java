@@ -81,7 +81,7 @@ public final class Watch {
     }
 
     private Saves.@Nullable Saved await(Saves saves) {
-        if (!command.stop().requested()) {
+        if (!command.stop().shouldStop()) {
             printLine("watch: waiting for a save; Ctrl-C ends");
         }
         return saves.await(command.stop());
@@ -106,7 +106,7 @@ public final class Watch {
             printLine("watch: " + abbreviate(overdue) + " had no result yet");
             run(overdue, overdue);
         }
-        if (!tests.isEmpty() && !command.stop().requested()) {
+        if (!tests.isEmpty() && !command.stop().shouldStop()) {
             printLine("watch: " + abbreviate(newKernel ? saved.kernelFiles() : tests) + " changed");
             run(tests, tests);
         }

@@ -471,7 +471,7 @@ public final class Setup {
 
     /** After Ctrl-C or on a full disk every trial fails, which says nothing about the program. */
     private boolean isInterruptedOrDiskFull() {
-        return stop.requested() || DiskSpace.shortage(cache.root()).isPresent();
+        return stop.shouldStop() || DiskSpace.shortage(cache.root()).isPresent();
     }
 
     /** Returns a sandbox that has passed its trial, or {@link Sandbox#NONE} if the sandbox is turned off. */

@@ -49,7 +49,7 @@ record SetupLock(KernelCache cache, Consumer<String> progress, Stop stop) {
 
     private void acquire(FileChannel channel) throws IOException {
         while (!tryLock(channel)) {
-            if (stop.requested()) {
+            if (stop.shouldStop()) {
                 throw new SetupException("interrupted");
             }
             progress.accept("waiting for another run to finish its setup");

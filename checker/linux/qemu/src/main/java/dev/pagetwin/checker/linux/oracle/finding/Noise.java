@@ -71,7 +71,7 @@ public final class Noise {
         // later variant runs, and the last element of "tried" is the deciding variant.
         Sighting sighting = variants.map(variant -> {
                     tried.add(variant);
-                    return stop.requested() ? Sighting.UNKNOWN : onBase.apply(variant);
+                    return stop.shouldStop() ? Sighting.UNKNOWN : onBase.apply(variant);
                 })
                 .filter(answer -> answer != Sighting.ABSENT)
                 .findFirst()
@@ -94,7 +94,7 @@ public final class Noise {
     private static <V extends Object> Cause repeatOnPatched(List<V> variants, Predicate<V> onPatched, int repeats, Stop stop) {
         int stillNeeded = repeats;
         for (int next = 0; stillNeeded > 0 && stillNeeded <= variants.size() - next; next++) {
-            if (stop.requested()) {
+            if (stop.shouldStop()) {
                 return Cause.UNKNOWN;
             }
             if (onPatched.test(variants.get(next))) {

@@ -124,7 +124,7 @@ final class Attribution {
     private boolean deservesBuild(Question question, boolean isFailure) {
         Bisection bisection = question.bisection();
         // next() is the version to test next. It is empty once the bisection is over.
-        if (context.stop().requested() || bisection.next().isEmpty()) {
+        if (context.stop().shouldStop() || bisection.next().isEmpty()) {
             return false;
         }
         boolean hasSingleSuspect = bisection.suspects().size() == 1;
@@ -161,7 +161,7 @@ final class Attribution {
     /** Tests whether one version shows the symptom of a question, and tells the bisection. */
     private void testVersion(Question question, int version, Runner kernel) {
         try (kernel) {
-            if (!context.stop().requested()) {
+            if (!context.stop().shouldStop()) {
                 Mark mark = question.symptom().on(kernel);
                 question.bisection().mark(version, mark);
             }
@@ -173,7 +173,7 @@ final class Attribution {
     /** Marks a version as untestable, like {@code git bisect skip}, and notes the reason. */
     private void skipVersion(Question question, int version, RuntimeException cause) {
         // Ctrl-C makes any build fail, which says nothing about the patch.
-        if (!context.stop().requested()) {
+        if (!context.stop().shouldStop()) {
             question.bisection().mark(version, Mark.UNTESTABLE);
             String reason =
                     String.valueOf(cause.getMessage()).lines().findFirst().orElse("");

@@ -47,7 +47,7 @@ final class LockOrder {
         Bugs bugs = new Bugs(run.judge(), new Bugs.Listener() {});
         List<Program> sinceBoot = new ArrayList<>();
         runner.reset(DEFAULT_SETUP);
-        for (int i = 0; i < programs.size() && !run.context().stop().requested(); i++) {
+        for (int i = 0; i < programs.size() && !run.context().stop().shouldStop(); i++) {
             run.context().progress().at("checking lock order", i, programs.size());
             Program program = programs.get(i);
             Outcome outcome = runner.next(program, /* profile= */ false);

@@ -122,7 +122,7 @@ final class LockdepStage {
      * Runs the user's tests and the search on the kernels with lockdep. Returns only failed and inconclusive results.
      */
     private SeriesResults test(KernelPair pair, UserTests tests, SeriesResults earlier, Budget budget) {
-        if (session.context().stop().requested()) {
+        if (session.context().stop().shouldStop()) {
             return SeriesResults.NONE;
         }
         Session lockdepSession =

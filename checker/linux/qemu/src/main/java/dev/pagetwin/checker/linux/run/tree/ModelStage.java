@@ -23,7 +23,7 @@ record ModelStage(ModelCheck model, KernelSummary summary) {
     List<TestResult> run(Path tree, Series series, RunContext context) {
         List<TestResult> failures = new ArrayList<>();
         for (String path : model.affectedFiles(tree, series)) {
-            if (context.stop().requested()) {
+            if (context.stop().shouldStop()) {
                 break;
             }
             if (failures.stream().anyMatch(context::fails)) {

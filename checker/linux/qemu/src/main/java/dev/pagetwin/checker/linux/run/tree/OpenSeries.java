@@ -164,7 +164,7 @@ final class OpenSeries implements OpenKernel {
 
     /** Turns a failure to fetch or set up the tools into the exception that ends the command. */
     private static RuntimeException asCommandError(SetupException e, RunContext context) {
-        return context.stop().requested()
+        return context.stop().shouldStop()
                 ? new Unsupported("INCONCLUSIVE: interrupted during setup")
                 : new BadInput(String.valueOf(e.getMessage()));
     }

@@ -65,7 +65,7 @@ record Session(
 
     /** Whether more search could change the verdict: nothing has failed, and the user has not interrupted. */
     boolean isUndecided(SeriesResults results) {
-        return !context.stop().requested() && results.tests().stream().noneMatch(context::fails);
+        return !context.stop().shouldStop() && results.tests().stream().noneMatch(context::fails);
     }
 
     /** Boots and probes a kernel, and runs a command on it. Returns null if it does not boot. */

@@ -54,7 +54,7 @@ public final class ClusterEngine implements Engine {
                 UUID.randomUUID(),
                 Codec.encode(new Shipment.Origin(campaign, Shipment.PROCESS, cache.root(), mirror)),
                 files);
-        this.stopQuery = cluster.callback(unused -> String.valueOf(stop.requested()));
+        this.stopQuery = cluster.callback(unused -> String.valueOf(stop.shouldStop()));
     }
 
     @Override

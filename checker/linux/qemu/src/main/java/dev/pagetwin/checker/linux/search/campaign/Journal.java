@@ -77,7 +77,7 @@ public final class Journal implements Engine {
         JobResult result = saved == null ? engine.take() : saved;
         dropKnownCode(result);
         // After a stop or an error the result may be incomplete, so it is not saved.
-        if (saved == null && !stop.requested() && result.errors().isEmpty()) {
+        if (saved == null && !stop.shouldStop() && result.errors().isEmpty()) {
             store.write(oldest.name, result);
         }
         if (saved != null) {

@@ -62,7 +62,7 @@ record RemoteBatch(Shipment shipment, String encoded, Cluster.Callback driver) i
     private Reply run(Job job, Stop stop) {
         for (int attempt = 1; ; attempt++) {
             try {
-                JobResult result = stop.requested() ? JobResult.empty() : shipment.run(job, stop);
+                JobResult result = stop.shouldStop() ? JobResult.empty() : shipment.run(job, stop);
                 if (result.errors().isEmpty() || attempt == ATTEMPTS) {
                     return new Reply(result, "", null);
                 }

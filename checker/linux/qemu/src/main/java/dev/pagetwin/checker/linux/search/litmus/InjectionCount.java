@@ -18,7 +18,7 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 record InjectionCount(Program program, int index) implements Job {
     @Override
     public void run(Worker worker) {
-        for (int nth = 1; nth <= Arg.FAIL_NTH.max() && !worker.requested(); nth++) {
+        for (int nth = 1; nth <= Arg.FAIL_NTH.max() && !worker.shouldStop(); nth++) {
             Program prefix = Variant.inSequence(ProgramSlice.through(failing(nth), index + 1));
             Trace.Completion completion =
                     worker.tested().runner().run(prefix).trace().completion(index + 1);

@@ -42,7 +42,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
                 ? List.of(variant.program())
                 : delays.stream().map(variant::withDelay).toList();
         BitSet executed = new BitSet();
-        for (int i = 0; i < programs.size() && !worker.requested(); i++) {
+        for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {
             Outcome outcome = execute(worker, programs.get(i));
             worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
             countRun(worker, outcome.trace());

@@ -62,7 +62,7 @@ public final class Sweep implements Column {
 
     /**
      * Receives a sweep's results and its progress ({@link #at}). The listener can also stop the sweep, by returning
-     * true from {@link #requested}.
+     * true from {@link #shouldStop}.
      */
     public interface Listener extends Stop, Progress {
         /** Takes each result, to judge its failures. */
@@ -90,7 +90,7 @@ public final class Sweep implements Column {
         @Override
         public void accept(JobResult result) {
             listener.take(result);
-            boolean stopRequested = listener.requested();
+            boolean stopRequested = listener.shouldStop();
             if (!stopRequested) {
                 show();
             }
@@ -206,7 +206,7 @@ public final class Sweep implements Column {
     }
 
     private boolean isStopRequested() {
-        return listener.requested();
+        return listener.shouldStop();
     }
 
     /**

@@ -80,7 +80,7 @@ record PagingJob(List<Program> programs) implements Job {
 
     @Override
     public void run(Worker worker) {
-        for (int i = 0; i < programs.size() && !worker.requested(); i++) {
+        for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {
             Outcome ours = worker.runWhole(programs.get(i));
             Failure failure = ours.failure();
             Subject base = worker.base();

@@ -71,7 +71,7 @@ final class PromisePrograms implements Source {
             boolean needsLargerGuest = program.uses(Arg.RAM);
             boolean lacksBase = promise.needsBase() && base == null;
             boolean lacksFeature = kernel.lacks(program) != null;
-            if (lacksFeature || needsLargerGuest || lacksBase || worker.requested()) {
+            if (lacksFeature || needsLargerGuest || lacksBase || worker.shouldStop()) {
                 return;
             }
             int earlierFailures = worker.result().failures().size();

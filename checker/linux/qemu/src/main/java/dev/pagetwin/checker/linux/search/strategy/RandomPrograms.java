@@ -171,7 +171,7 @@ public final class RandomPrograms implements Source {
             }
             // Run the programs, with a leak check. The loop below ends early if a stop is requested.
             List<Outcome> outcomes = LeakCheck.test(worker, programs);
-            for (int i = 0; i < outcomes.size() && !worker.requested(); i++) {
+            for (int i = 0; i < outcomes.size() && !worker.shouldStop(); i++) {
                 Outcome outcome = outcomes.get(i);
                 worker.result().statistics().addRandomProgram(outcome);
                 if (outcome.failure() == null) {

@@ -61,7 +61,7 @@ public final class SavedPrograms implements Source {
             BitSet executed = replayer.runner().coverage();
             // The guest boots before the coverage is cleared, so that no file is credited with the code of the boot.
             replayer.runner().reset(Call.of(CallType.SETUP));
-            for (int i = 0; i < inputs.size() && !worker.requested(); i++) {
+            for (int i = 0; i < inputs.size() && !worker.shouldStop(); i++) {
                 worker.result().coverage().or(executed);
                 executed.clear();
                 Replayer.Result result =

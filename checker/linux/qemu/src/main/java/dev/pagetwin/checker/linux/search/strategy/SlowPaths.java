@@ -302,8 +302,8 @@ public final class SlowPaths implements Source {
 
         @Override
         public void run(Worker worker) {
-            // requested() tells whether the search is to stop.
-            for (int i = 0; i < programs.size() && !worker.requested(); i++) {
+            // shouldStop() tells whether the search is to stop.
+            for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {
                 Program program = programs.get(i);
                 List<Outcome> outcomes = checksLeaks
                         ? LeakCheck.test(worker, List.of(program))

@@ -86,7 +86,7 @@ public final class DeletedLines {
         if (requiredLines.isEmpty()) {
             return;
         }
-        if (context.stop().requested()) {
+        if (context.stop().shouldStop()) {
             interrupted = true;
             return;
         }
@@ -95,7 +95,7 @@ public final class DeletedLines {
         // than running the first few programs. Those programs usually run all the lines anyway.
         BitSet missed = missedIn(reversed.lines(executed));
         for (int i = 0; i < programs.size(); i++) {
-            if (missed.isEmpty() || context.stop().requested()) {
+            if (missed.isEmpty() || context.stop().shouldStop()) {
                 break;
             }
             context.progress().at("running the deleted lines on the base", i, programs.size());
@@ -105,7 +105,7 @@ public final class DeletedLines {
                 missed = missed(executed);
             }
         }
-        interrupted = context.stop().requested() && !missed.isEmpty();
+        interrupted = context.stop().shouldStop() && !missed.isEmpty();
     }
 
     /**

@@ -97,7 +97,7 @@ final class BuildProgress {
 
     /** Throws {@link Unsupported} if the user has asked to stop. */
     void checkStop() {
-        if (stop.requested() || Thread.currentThread().isInterrupted()) {
+        if (stop.shouldStop() || Thread.currentThread().isInterrupted()) {
             throw new Unsupported("the kernel build was interrupted; the same command resumes it");
         }
     }

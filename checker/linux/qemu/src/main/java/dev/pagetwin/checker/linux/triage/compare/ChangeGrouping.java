@@ -131,7 +131,7 @@ final class ChangeGrouping {
         }
         List<Difference> real = comparer.confirm(transition);
         confirmed.put(transition, real);
-        if (real.size() < transition.differences().size() && !comparer.stop().requested()) {
+        if (real.size() < transition.differences().size() && !comparer.stop().shouldStop()) {
             noisyTransitions++;
         }
     }

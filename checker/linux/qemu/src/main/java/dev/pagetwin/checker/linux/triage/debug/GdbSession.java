@@ -79,7 +79,7 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
                         .thenApply(trace -> whyNoStop)
                         .exceptionally(GdbSession::causeOf);
             }
-            while (!end.isDone() && !stop.requested()) {
+            while (!end.isDone() && !stop.shouldStop()) {
                 LockSupport.parkNanos(POLL_NANOS);
             }
         }

@@ -179,7 +179,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         // execute() starts the program and runs its first slice. proceed() runs the next slice.
         Trace slice = vm.execute(0);
         StringBuilder output = new StringBuilder(slice.text());
-        for (int i = 0; i < MAX_SLICES && isRunning(slice) && !stop.requested(); i++) {
+        for (int i = 0; i < MAX_SLICES && isRunning(slice) && !stop.shouldStop(); i++) {
             slice = vm.proceed();
             output.append(slice.text());
         }

@@ -111,7 +111,7 @@ final class TimelineReader {
         }
         boolean needsSnapshot = savedAfter > 0;
         for (Pause pause : plan.pauses()) {
-            if (stop.requested()) {
+            if (stop.shouldStop()) {
                 notes.add("The reading was interrupted.");
                 return;
             }

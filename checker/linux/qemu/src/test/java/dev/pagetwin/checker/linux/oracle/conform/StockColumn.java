@@ -63,7 +63,7 @@ final class StockColumn implements Sweep.Listener, AutoCloseable {
     public void at(String activity, long done, long total) {}
 
     @Override
-    public boolean requested() {
+    public boolean shouldStop() {
         return false;
     }
 

@@ -88,7 +88,7 @@ class SweepTest {
             }
 
             @Override
-            public boolean requested() {
+            public boolean shouldStop() {
                 return interrupted || failFast && !failures.isEmpty();
             }
         };

@@ -249,7 +249,7 @@ class KernelBuilderTest {
         stop = () -> ProcessHandle.allProcesses()
                 .anyMatch(process -> process.info().commandLine().orElse("").endsWith("sleep " + seconds));
         assertThrows(Unsupported.class, () -> build(NONE));
-        assertFalse(stop.requested());
+        assertFalse(stop.shouldStop());
         Build resumed = build(NONE);
         assertEquals(0, resumed.compiled());
         assertEquals("5", sum(resumed));
