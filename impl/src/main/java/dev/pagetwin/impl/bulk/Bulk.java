@@ -426,7 +426,8 @@ public final class Bulk {
         if (canTryFastPath && swapOutRuns.swapOut(mm, va, slot)) {
             return;
         }
-        long isolateResult = k.frames.inSwapCache(pfn) ? steps.reclaim.isolate(pfn) : steps.reclaim.addToSwap(pfn, slot);
+        long isolateResult =
+                k.frames.inSwapCache(pfn) ? steps.reclaim.isolate(pfn) : steps.reclaim.addToSwap(pfn, slot);
         if (isolateResult != ResultCode.OK) {
             return;
         }

@@ -108,7 +108,8 @@ final class SwapInRuns extends PteRuns {
         if (untaggedSlotFinder == null) {
             return 0;
         }
-        return swapInUntagged(ptes, at, max, firstEntry, template, frameWords, frame, swap, untaggedSlotFinder, toSlotCache);
+        return swapInUntagged(
+                ptes, at, max, firstEntry, template, frameWords, frame, swap, untaggedSlotFinder, toSlotCache);
     }
 
     /**

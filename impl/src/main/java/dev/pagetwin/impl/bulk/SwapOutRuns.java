@@ -57,7 +57,7 @@ final class SwapOutRuns extends PteRuns {
                 && !VmaFlags.locked(vma)
                 && permitsReclaim(mm)
                 && canAllocate(slot);
-                if (!canBatch) {
+        if (!canBatch) {
             return 0;
         }
         int at = tables.index(mm, va);
@@ -170,7 +170,7 @@ final class SwapOutRuns extends PteRuns {
     private boolean canAllocate(@SlotNo int slot) {
         return k.guards.canAllocSlots(slot, /* order= */ 0) == null;
     }
-    
+
     private void replacePte(int at, long oldPte, long newPte) {
         ptes[at] = newPte;
         tables.changedAll(at, oldPte, newPte, 1);

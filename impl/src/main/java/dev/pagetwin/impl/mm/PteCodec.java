@@ -122,6 +122,7 @@ public final class PteCodec {
      * The swap header takes the first page of a device. Stored offsets count that page, and the methods here do not.
      */
     private static final int HEADER_PAGES = 1;
+
     private static final long MIGRATION_DIRTY = 1L << 45;
 
     private PteCodec() {}

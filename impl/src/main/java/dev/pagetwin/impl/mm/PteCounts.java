@@ -84,12 +84,12 @@ final class PteCounts {
     private static int firstCounterOfBlock(int at) {
         return (at >> BLOCK_SHIFT) << KIND_BITS;
     }
-    
+
     /** The index in {@link #groups} of the four counters for a PTE. */
     private static int firstCounterOfGroup(int at) {
         return (at >> GROUP_SHIFT) << KIND_BITS;
     }
-    
+
     /** Recounts all PTEs. */
     void recount(long[] words) {
         Arrays.fill(blocks, (short) 0);

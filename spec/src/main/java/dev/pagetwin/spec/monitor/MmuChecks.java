@@ -21,6 +21,7 @@ public final class MmuChecks {
     private final long[] reached = new long[MmuRule.values().length];
     /** How often each exemption excused a violation, by its ordinal. */
     private final long[] exempted = new long[Exemption.values().length];
+
     private final List<Breach> breaches = new ArrayList<>();
     private final Set<MmuRule> forReview = EnumSet.noneOf(MmuRule.class);
     private @Nullable Breach firstFailure;

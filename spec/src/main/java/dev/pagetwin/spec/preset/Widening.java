@@ -91,7 +91,7 @@ public enum Widening {
 
     private Bounds widen(Bounds bounds) {
         if (this == THREE_MMS) {
-            return bounds.withSizes(/* newMms= */ 3,  bounds.vas(), bounds.slots());
+            return bounds.withSizes(/* newMms= */ 3, bounds.vas(), bounds.slots());
         }
         // The second slot needs a second page. If the preset has two processes, each has a page already. Otherwise a
         // second address is added. A second shmem page also needs a second offset in the file.

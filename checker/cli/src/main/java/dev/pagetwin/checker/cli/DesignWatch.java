@@ -64,6 +64,7 @@ final class DesignWatch {
     private final Command command;
     /** The options that name the design. Each round works on a copy. */
     private final DesignOptions designOptions;
+
     private final Check check;
     /** Takes some work, runs it, prints and writes its reports, and returns its exit code. */
     private final ToIntFunction<Function<RunContext, RunResult>> runAndReport;

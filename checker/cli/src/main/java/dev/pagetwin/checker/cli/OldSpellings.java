@@ -74,9 +74,10 @@ final class OldSpellings {
      * The options of version 3.0 that do not take the next word as their value: the flags, and any option that is
      * written as {@code --name=value}.
      */
-    private static final Pattern OPTIONS_WITHOUT_SEPARATE_VALUE = Pattern.compile("--(json|quiet|verbose|stack-trace|help|version|bisect|strict"
-            + "|serve|exhaustive|watch|spec-only|posted|policies|trace|gdb|debug|lockdep|no-lockdep|no-functional-change"
-            + "|fail-fast|no-sandbox|allow-expired)|.*=.*");
+    private static final Pattern OPTIONS_WITHOUT_SEPARATE_VALUE =
+            Pattern.compile("--(json|quiet|verbose|stack-trace|help|version|bisect|strict"
+                    + "|serve|exhaustive|watch|spec-only|posted|policies|trace|gdb|debug|lockdep|no-lockdep|no-functional-change"
+                    + "|fail-fast|no-sandbox|allow-expired)|.*=.*");
 
     /** The words before the command, which are global options. */
     private final List<String> globalOptions;
@@ -101,7 +102,8 @@ final class OldSpellings {
     /** Whether the word at this index is neither an option nor an option's value. */
     private static boolean isOperand(List<String> args, int index) {
         String previous = index == 0 ? "" : args.get(index - 1);
-        boolean isValue = previous.matches("--.+") && !OPTIONS_WITHOUT_SEPARATE_VALUE.matcher(previous).matches();
+        boolean isValue = previous.matches("--.+")
+                && !OPTIONS_WITHOUT_SEPARATE_VALUE.matcher(previous).matches();
         return !isValue && !args.get(index).startsWith("-") && !args.get(index).startsWith("LLVM=");
     }
 

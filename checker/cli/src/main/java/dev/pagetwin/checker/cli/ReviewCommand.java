@@ -131,7 +131,8 @@ final class ReviewCommand extends Command {
         // The table that compares the tag blocks that are needed with the blocks that are reserved.
         List<BlockReservation.Row> grid = BlockReservation.grid();
         // The first part of the report needs no search, so it is printed from a report without race results.
-        TagStorageReport report = new TagStorageReport(questions, grid, /* race= */ List.of(), /* interrupted= */ false);
+        TagStorageReport report =
+                new TagStorageReport(questions, grid, /* race= */ List.of(), /* interrupted= */ false);
         try (ProgressReporter reporter = progressReporter("review")) {
             show(report.reservationLines(paint()), reporter);
             // The second part: mprotect tags a page while it migrates to a frame without tag storage. Each way to
@@ -208,8 +209,8 @@ final class ReviewCommand extends Command {
         List<List<Answer>> proposals = new ArrayList<>();
         for (Design design : review.proposals()) {
             showUnlessInterrupted(List.of("", paint().strong(design.name() + ", proposed in the review:")), reporter);
-            proposals.add(
-                    answers.answerAll(review, design, (concern, answer) -> showAnswer(concern.question(), answer, reporter)));
+            proposals.add(answers.answerAll(
+                    review, design, (concern, answer) -> showAnswer(concern.question(), answer, reporter)));
         }
         // An alternative is not asked the questions one by one. It is checked in each preset that a question uses.
         List<List<Answer>> alternatives = new ArrayList<>();
@@ -245,8 +246,9 @@ final class ReviewCommand extends Command {
     /** Answers a question by exhaustive search. */
     private ExplorationResult explore(Question question, Progress reporter) {
         String presetName = question.preset().name();
-        Options options =
-                Options.defaults().withStop(stop()).withObserver(progress -> Explorer.show(presetName, progress, reporter));
+        Options options = Options.defaults()
+                .withStop(stop())
+                .withObserver(progress -> Explorer.show(presetName, progress, reporter));
         return Exploration.of(question, options);
     }
 

@@ -55,6 +55,7 @@ public final class StepShow {
     private final @Nullable Path html;
     /** The file of {@code --itf}; null without that option. */
     private final @Nullable Path itf;
+
     private final boolean json;
 
     /** @throws BadInput if an output is not writable */

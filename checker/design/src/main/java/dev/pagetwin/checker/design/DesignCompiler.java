@@ -52,7 +52,9 @@ final class DesignCompiler {
         JavaCompiler javac = Objects.requireNonNull(ToolProvider.getSystemJavaCompiler());
         StringWriter messages = new StringWriter();
         try (StandardJavaFileManager files = javac.getStandardFileManager(
-                problem -> messages.append(problem + System.lineSeparator()), /* locale= */ null, StandardCharsets.UTF_8)) {
+                problem -> messages.append(problem + System.lineSeparator()),
+                /* locale= */ null,
+                StandardCharsets.UTF_8)) {
             // If both the user and pagetwin's jar have a library, the user's version wins, as it does when the design
             // runs.
             List<Path> classpath = new ArrayList<>(libraries);

@@ -48,7 +48,8 @@ final class DesignConstructors {
         StringJoiner list = new StringJoiner(",", "(", ")").setEmptyValue("");
         for (Object value : values) {
             String text = value instanceof Enum<?> constant ? constant.name() : String.valueOf(value);
-            boolean hasSupportedType = value instanceof Enum || (value != null && PARSERS.containsKey(value.getClass()));
+            boolean hasSupportedType =
+                    value instanceof Enum || (value != null && PARSERS.containsKey(value.getClass()));
             if (!hasSupportedType || !text.matches(DesignParameters.VALUE)) {
                 throw new DesignException("design " + design.getName() + ": found the parameter '" + text
                         + "', expected a boolean, a number, an enum constant, or a string of letters, digits and _.+-");

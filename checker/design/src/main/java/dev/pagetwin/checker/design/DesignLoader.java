@@ -76,9 +76,11 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     private final ClassLoader parent;
     /** An ordinary loader with the same class path, which loads the tools unchanged. */
     private final URLClassLoader toolLoader;
+
     private final LibraryLoader libraries;
     /** Remembers for each package whether its classes are the user's own. See {@link #isOwn}. */
     private final Map<String, Boolean> ownByPackage = new ConcurrentHashMap<>();
+
     private final LineCoverage lineCoverage = new LineCoverage();
     private volatile boolean usesJars;
 

@@ -86,6 +86,7 @@ public final class UserDesign implements Design {
      * class does not see the new value. This object detects that mistake.
      */
     private final TestStatics testStatics;
+
     private final List<Path> classpath;
     private final @Nullable DesignSource source;
     private final Inspector inspector;
@@ -164,7 +165,11 @@ public final class UserDesign implements Design {
      */
     public static UserDesign load(DesignSource source, String parameters) throws DesignException {
         return load(
-                source.className() + parameters, source.classpath(), source, /* testLoader= */ null, /* learnsLeaks= */ true);
+                source.className() + parameters,
+                source.classpath(),
+                source,
+                /* testLoader= */ null,
+                /* learnsLeaks= */ true);
     }
 
     /**

@@ -296,7 +296,8 @@ final class ChainStatistics {
      */
     private List<String> unrunActions() {
         Map<String, Long> runsByName = new LinkedHashMap<>();
-        ownActions.forEach((action, earlierRuns) -> runsByName.merge(action.name(), action.runs() - earlierRuns, Long::sum));
+        ownActions.forEach(
+                (action, earlierRuns) -> runsByName.merge(action.name(), action.runs() - earlierRuns, Long::sum));
         List<String> gaps = new ArrayList<>();
         runsByName.forEach((name, runs) -> {
             if (runs == 0) {

@@ -134,7 +134,15 @@ public final class JunitCheck implements FailureWriter {
     /** The settings with which a check runs under JUnit: the defaults, and no baseline of known failures. */
     private RunContext context(Progress progress, Stop stop) {
         return new RunContext(
-                Budget.DEFAULT, /* seed= */ 0, /* threads= */ null, reports, /* html= */ false, progress, stop, Baseline.NONE, errors::add);
+                Budget.DEFAULT,
+                /* seed= */ 0,
+                /* threads= */ null,
+                reports,
+                /* html= */ false,
+                progress,
+                stop,
+                Baseline.NONE,
+                errors::add);
     }
 
     /**

@@ -88,6 +88,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     Compare compare;
     /** The directory for counterexamples and their reports. */
     Path reports = FailureReport.DEFAULT_DIRECTORY;
+
     int maxSteps = Integer.MAX_VALUE;
     /** Whether {@link #withFullCoverage} was called. */
     boolean fullCoverage;

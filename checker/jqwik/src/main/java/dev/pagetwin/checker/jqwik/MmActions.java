@@ -56,6 +56,7 @@ final class MmActions {
     private final MmArbitraries arbitraries;
     /** Builds the goals for kernel calls of several steps, such as a swap-out or a migration. */
     private final KernelGoals goals;
+
     private final Predicate<Op> allowed;
     private final int maxSteps;
 
@@ -139,16 +140,12 @@ final class MmActions {
      * first step with that race.
      */
     private Action.Dependent<Twin> racingCall() {
-        return twin -> drawOrSkip(
-                arbitraries.racedOps(twin.machine()),
-                this::wholeCallWithRace);
+        return twin -> drawOrSkip(arbitraries.racedOps(twin.machine()), this::wholeCallWithRace);
     }
 
     /** Takes a whole call while another CPU holds a lock of the design, so that the design's trylock fails. */
     Action.Dependent<Twin> callWithBusyLock() {
-        return twin -> drawOrSkip(
-                arbitraries.opsWithBusyLock(twin.machine()),
-                this::wholeCallWithRace);
+        return twin -> drawOrSkip(arbitraries.opsWithBusyLock(twin.machine()), this::wholeCallWithRace);
     }
 
     /** Takes the whole call that begins with the step in {@code raced}, and repeats its race in the later steps. */
@@ -269,8 +266,7 @@ final class MmActions {
         return twin -> {
             Machine m = twin.machine();
             return drawOrSkip(
-                    MmArbitraries.addresses(
-                            m, at -> hasNextStep(goals.swapoff(at.mm(), at.va()), m)),
+                    MmArbitraries.addresses(m, at -> hasNextStep(goals.swapoff(at.mm(), at.va()), m)),
                     at -> transformer("swapoff and unuse " + text(at), () -> goals.swapoff(at.mm(), at.va())));
         };
     }

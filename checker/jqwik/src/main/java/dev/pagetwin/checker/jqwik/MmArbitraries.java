@@ -92,7 +92,9 @@ final class MmArbitraries {
                             .toList());
             addGroup(
                     /* factor= */ 1,
-                    opsOfKind.stream().filter(allowed.and(Weights::injectsFailure)).toList());
+                    opsOfKind.stream()
+                            .filter(allowed.and(Weights::injectsFailure))
+                            .toList());
         }
     }
 
@@ -151,7 +153,8 @@ final class MmArbitraries {
      */
     private Optional<Arbitrary<Op>> ops(Predicate<Op> condition) {
         // get2() is the list of operations in a (weight, operations) pair.
-        boolean hasMatch = weightedGroups.stream().anyMatch(group -> group.get2().stream().anyMatch(condition));
+        boolean hasMatch =
+                weightedGroups.stream().anyMatch(group -> group.get2().stream().anyMatch(condition));
         if (!hasMatch) {
             return Optional.empty();
         }
@@ -160,11 +163,10 @@ final class MmArbitraries {
                 .filter(/* maxMisses= */ Integer.MAX_VALUE, ops -> ops.stream().anyMatch(condition));
         // The index is drawn before the number of matches is known. So draw a large number, and reduce it with %.
         Arbitrary<Integer> anyIndex = between(0, Integer.MAX_VALUE);
-        return Optional.of(
-                Combinators.combine(matchingGroup, anyIndex).as((ops, index) -> {
-                    List<Op> matching = ops.stream().filter(condition).toList();
-                    return matching.get(index % matching.size());
-                }));
+        return Optional.of(Combinators.combine(matchingGroup, anyIndex).as((ops, index) -> {
+            List<Op> matching = ops.stream().filter(condition).toList();
+            return matching.get(index % matching.size());
+        }));
     }
 
     Optional<Arbitrary<Op>> enabledOps(Machine m) {
@@ -190,7 +192,8 @@ final class MmArbitraries {
         // it makes every earlier read of the PTE stale.
         Arbitrary<Boolean> beforeWrite = Arbitraries.frequency(Tuple.of(3, true), Tuple.of(1, false));
         Arbitrary<PteRace> races = Combinators.combine(mappedAddresses.get(), beforeWrite, between(1, MAX_PTE_ACCESSES))
-                .as((at, isBeforeWrite, accessNumber) -> new PteRace(accessTo(m, at), at.mm(), at.va(), isBeforeWrite, accessNumber));
+                .as((at, isBeforeWrite, accessNumber) ->
+                        new PteRace(accessTo(m, at), at.mm(), at.va(), isBeforeWrite, accessNumber));
         return enabledOps(m).map(ops -> Combinators.combine(ops, races).as(Raced::new));
     }
 
@@ -226,8 +229,8 @@ final class MmArbitraries {
         Arbitrary<Integer> tags = between(Math.min(1, highestTag), highestTag);
         Arbitrary<Boolean> isHeap = Arbitraries.of(true, false);
         return addresses(m, at -> vma(m, at).mte() && vma(m, at).prot().writable())
-                .map(addresses -> Combinators.combine(addresses, granules, tags, isHeap)
-                        .as(MmArbitraries::tagStore));
+                .map(addresses ->
+                        Combinators.combine(addresses, granules, tags, isHeap).as(MmArbitraries::tagStore));
     }
 
     private static Access tagStore(Address at, int granule, int tag, boolean isHeap) {
@@ -243,8 +246,7 @@ final class MmArbitraries {
     Optional<Arbitrary<Access>> dataStores(Machine m) {
         int highestValue = m.bounds().data() - 1;
         return addresses(m, at -> vma(m, at).prot().writable())
-                .map(addresses -> addresses.map(
-                        at -> access(at, new Store(at.mm(), at.va(), highestValue))));
+                .map(addresses -> addresses.map(at -> access(at, new Store(at.mm(), at.va(), highestValue))));
     }
 
     /** Draws a load from a readable address that has no present PTE. */

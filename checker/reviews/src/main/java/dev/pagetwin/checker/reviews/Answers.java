@@ -177,15 +177,16 @@ public final class Answers {
     private boolean isCancelled() {
         return stop.shouldStop();
     }
-    
+
     /** Searches the bug's preset for that bug alone. */
     private Answer searchForBug(SeededBug bug) {
         // Compare.RESULTS means that only a wrong result of a step counts, and not a wrong internal state.
         if (bug.compare() == Compare.RESULTS) {
             return searchAtRandom(bug);
         }
-        Question forThisBugOnly =
-                searchParameters(bug.design(), bug.preset()).comparing(bug.compare()).onlyMatching(bug::shownBy);
+        Question forThisBugOnly = searchParameters(bug.design(), bug.preset())
+                .comparing(bug.compare())
+                .onlyMatching(bug::shownBy);
         return searchExhaustively(forThisBugOnly, bug);
     }
 
@@ -208,7 +209,8 @@ public final class Answers {
     /** Searches a preset for any failure. Cached, because questions share presets. */
     Answer searchForAnyFailure(Design design, String preset) {
         return answersByDesignAndPreset.computeIfAbsent(
-                new DesignInPreset(design, preset), key -> searchExhaustively(searchParameters(design, preset), /* bug= */ null));
+                new DesignInPreset(design, preset),
+                key -> searchExhaustively(searchParameters(design, preset), /* bug= */ null));
     }
 
     /**
@@ -241,7 +243,8 @@ public final class Answers {
             throw new IllegalArgumentException("a question without a design");
         }
         if (isCancelled()) {
-            return new Answer(design, preset, /* explored= */ 0, "the review was interrupted", /* counterexample= */ null);
+            return new Answer(
+                    design, preset, /* explored= */ 0, "the review was interrupted", /* counterexample= */ null);
         }
         ExplorationResult explored = explorer.apply(question);
         // The steps that lead to a failure, or null if the search has found none. Hunt.shortest() shrinks them.

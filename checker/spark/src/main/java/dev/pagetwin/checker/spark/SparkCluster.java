@@ -140,7 +140,8 @@ final class SparkCluster implements SearchCluster {
             List<T> results = new ArrayList<>();
             // One task for each job. Spark needs at least one partition, even without jobs.
             int tasks = Math.max(1, packed.size());
-            List<byte[]> answers = spark.parallelize(packed, tasks).map(SparkCluster::runJob).collect();
+            List<byte[]> answers =
+                    spark.parallelize(packed, tasks).map(SparkCluster::runJob).collect();
             for (byte[] answer : answers) {
                 @SuppressWarnings("unchecked") // a Job<T> returns a T
                 T result = (T) deserialise(answer);

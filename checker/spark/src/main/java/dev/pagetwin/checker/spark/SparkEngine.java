@@ -165,7 +165,9 @@ public final class SparkEngine implements ClusterProvider {
     private static void checkExecutors(JavaSparkContext spark, String master) throws ClusterException {
         long seconds = spark.getConf().getTimeAsSeconds(EXECUTOR_WAIT_SETTING, "30s");
         try {
-            spark.parallelize(List.of(0), /* numSlices= */ 1).foreachAsync(unused -> {}).get(seconds, TimeUnit.SECONDS);
+            spark.parallelize(List.of(0), /* numSlices= */ 1)
+                    .foreachAsync(unused -> {})
+                    .get(seconds, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
             throw new ClusterException("--master " + master + ": no executor has started after " + seconds
                     + " s; see the workers' logs and their free cores and memory, or raise " + EXECUTOR_WAIT_SETTING);

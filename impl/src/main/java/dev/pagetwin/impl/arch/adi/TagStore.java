@@ -98,12 +98,12 @@ final class TagStore {
     void addUser(int descriptor) {
         use(descriptor, 1);
     }
-    
+
     /** Drops a user. The last user frees the descriptor and its saved tags. */
     void dropUser(int descriptor) {
         use(descriptor, -1);
     }
-    
+
     /** Adds 1 or -1 to the saturating user count. At zero, frees the range's saved tags. */
     void use(int descriptor, int delta) {
         users[descriptor] = Math.min(users[descriptor] + delta, Byte.MAX_VALUE);

@@ -65,7 +65,7 @@ public class ContpteTables extends PageTables {
     private int offsetInBlock(int number) {
         return number & (blockSize - 1);
     }
-    
+
     /** The address of the first PTE in the block of {@code va}. */
     protected final int first(int va) {
         return va & ~(blockSize - 1);

@@ -122,7 +122,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     private static int deviceOf(long key) {
         return (int) (key >>> TYPE_SHIFT);
     }
-    
+
     /** The slot's {@code swp_entry_t}, which is unique across swap devices. */
     @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
     protected long key(@SlotNo int slot) {

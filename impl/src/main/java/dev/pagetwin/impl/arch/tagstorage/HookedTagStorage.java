@@ -58,7 +58,7 @@ public final class HookedTagStorage extends TagStorage {
     private boolean isTaken(int block) {
         return taken[block] != 0;
     }
-    
+
     /** The services for the design. */
     public TagStorageEnv newEnv() {
         return new Env();

@@ -37,6 +37,7 @@ final class BenchmarkProcess {
 
     /** The implementation that performs the operations. */
     private final Side side;
+
     private final int pages;
     private final int taggedPages;
     private final boolean aged;

@@ -30,7 +30,8 @@ public final class Growth {
     private static final String SIZE_LIST = "[1-9]\\d{0,4}(,[1-9]\\d{0,4})*";
 
     private static final int COMPARED_PAGES = 40;
-    private static final IntFunction<Side> PACKED = pages -> new PackedSide(/* frames= */ pages, /* vas= */ 2 * pages, /* slots= */ pages);
+    private static final IntFunction<Side> PACKED =
+            pages -> new PackedSide(/* frames= */ pages, /* vas= */ 2 * pages, /* slots= */ pages);
     private static final IntFunction<Side> PLAIN = pages -> new PlainKernel();
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 

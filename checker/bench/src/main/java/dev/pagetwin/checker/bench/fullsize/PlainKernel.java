@@ -74,6 +74,7 @@ final class PlainKernel implements Side {
         int pins;
         /** One number that stands for the page's contents. */
         int data;
+
         Lock lock = Lock.NONE;
         boolean dirty;
         boolean writeback;
@@ -212,7 +213,8 @@ final class PlainKernel implements Side {
             allocated.mappings = 1;
             allocated.exclusive = true;
             allocated.data = value;
-            Present pte = new Present(firstPfn + i, /* writable= */ true, /* tagged= */ vma.mte(), /* dirty= */ true, /* young= */ true);
+            Present pte = new Present(
+                    firstPfn + i, /* writable= */ true, /* tagged= */ vma.mte(), /* dirty= */ true, /* young= */ true);
             lookUp(pageTables, mm).put(va + i, pte);
         }
     }
@@ -382,8 +384,12 @@ final class PlainKernel implements Side {
                 if (vma.mte() && !page.tagged) {
                     clearTags(page);
                 }
-                Present readOnly =
-                        new Present(present.pfn(), /* writable= */ false, /* tagged= */ vma.mte(), present.dirty(), present.young());
+                Present readOnly = new Present(
+                        present.pfn(),
+                        /* writable= */ false,
+                        /* tagged= */ vma.mte(),
+                        present.dirty(),
+                        present.young());
                 table.put(i, readOnly);
             }
         }
@@ -532,7 +538,14 @@ final class PlainKernel implements Side {
         }
         page.mappings++;
         lookUp(pageTables, mm)
-                .put(va, new Present(pfn, /* writable= */ false, /* tagged= */ vma.mte(), /* dirty= */ false, /* young= */ true));
+                .put(
+                        va,
+                        new Present(
+                                pfn,
+                                /* writable= */ false,
+                                /* tagged= */ vma.mte(),
+                                /* dirty= */ false,
+                                /* young= */ true));
     }
 
     /**

@@ -46,6 +46,7 @@ import dev.pagetwin.spec.state.Va;
 final class SpecSide implements Side {
     /** The number of values that a memory tag (arm64's MTE) can have. */
     private static final int TAGS = 16;
+
     private static final int DATA_VALUES = 16;
     private static final int PROCESSES = 2;
     /** The swap configuration: tags are saved when a page is written, and the swap device is synchronous. */

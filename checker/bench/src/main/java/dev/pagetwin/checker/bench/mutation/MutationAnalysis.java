@@ -130,8 +130,7 @@ final class MutationAnalysis {
      */
     private void restore(List<String> classNames) {
         redefine.accept(classNames.stream()
-                .collect(Collectors.toMap(
-                        name -> name, name -> withCostProbes(mutants.original(name)))));
+                .collect(Collectors.toMap(name -> name, name -> withCostProbes(mutants.original(name)))));
     }
 
     /** Adds only the probes that count calls, loop iterations and allocations, and so stop an endless loop. */

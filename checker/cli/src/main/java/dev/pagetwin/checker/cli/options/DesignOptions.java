@@ -157,7 +157,8 @@ public final class DesignOptions {
     /** Returns the compiled Java file that a value of {@code --design} names, and compiles it on first use. */
     private DesignSource compiledSource(String design) {
         return compiled.computeIfAbsent(
-                DesignSource.fileIn(design), file -> DesignSource.compile(file, classpathEntries(), /* searched= */ directory -> {}));
+                DesignSource.fileIn(design),
+                file -> DesignSource.compile(file, classpathEntries(), /* searched= */ directory -> {}));
     }
 
     /**

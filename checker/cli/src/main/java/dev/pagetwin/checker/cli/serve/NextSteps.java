@@ -108,7 +108,12 @@ final class NextSteps {
                         .map(op -> Ops.kindOf(op).name())
                         .distinct()
                         .toList();
-                add(group(process(mm)).calls(), name, move.line(), /* function= */ "", "the whole call: " + Phrases.first(4, steps));
+                add(
+                        group(process(mm)).calls(),
+                        name,
+                        move.line(),
+                        /* function= */ "",
+                        "the whole call: " + Phrases.first(4, steps));
             } catch (BadInput refused) {
                 refusals.addAll(refused.lines());
             }

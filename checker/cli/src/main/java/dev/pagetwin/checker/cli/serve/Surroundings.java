@@ -332,7 +332,8 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
                 .filter(frame -> machine.free(frame) && !machine.unavailableForData(frame))
                 .toList();
         // Add free frames that can have memory tags.
-        frames.addAll(pickForPageAndFolio(free.stream().filter(machine::taggable).toList()));
+        frames.addAll(
+                pickForPageAndFolio(free.stream().filter(machine::taggable).toList()));
         // Add one free frame inside a block of tag storage. Such a block holds either data or other frames' tags.
         free.stream()
                 .filter(frame -> machine.blockAround(frame) != null)

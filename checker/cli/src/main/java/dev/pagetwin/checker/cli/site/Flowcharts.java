@@ -70,7 +70,8 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
             text.append("    " + state.id() + "(\"" + state.label().replace(", ", ",<br>") + "\")\n");
         }
         for (Arrow arrow : inDrawingOrder(traces.arrows(diagram))) {
-            boolean isComparedWithLinux = !kernels.isEmpty() && diagram.whyNotCompared().isEmpty();
+            boolean isComparedWithLinux =
+                    !kernels.isEmpty() && diagram.whyNotCompared().isEmpty();
             boolean dotted = isComparedWithLinux && seenOn(arrow, Sighting.ANY).isEmpty();
             text.append("    " + arrow.from().id() + (dotted ? " -.->" : " -->"));
             text.append("|\"" + label(arrow) + "\"| " + arrow.to().id() + "\n");

@@ -118,13 +118,13 @@ record RuleSource(String file, String comment, String code) {
             String type = token.group("type");
             if (type != null && resource(type) != null) {
                 // A call into another file of the specification.
-                spans.add(new Span(text, NO_STYLE,  type, text.substring(type.length() + 1)));
+                spans.add(new Span(text, NO_STYLE, type, text.substring(type.length() + 1)));
             } else if (declaredInCode.containsValue(token.start())) {
                 // A declaration, which links can point to.
                 spans.add(new Span(text, NO_STYLE, /* file= */ "", /* anchor= */ text));
             } else if (declaredInFile.containsKey(text) && code.charAt(token.start() - 1) != '.') {
                 // A call of a static method in the same file.
-                spans.add(new Span(text, NO_STYLE,  file, text));
+                spans.add(new Span(text, NO_STYLE, file, text));
             } else if (token.group("comment") != null) {
                 spans.add(Span.unlinked(text, "comment"));
             } else {

@@ -135,7 +135,8 @@ public final class SpecSite {
     /** Adds the index, and with it every page to which the index leads. */
     private void addIndex() {
         Map<String, Object> templateData = new HashMap<>();
-        templateData.put("diagrams", Stream.of(Diagram.values()).map(this::addDiagram).toList());
+        templateData.put(
+                "diagrams", Stream.of(Diagram.values()).map(this::addDiagram).toList());
         templateData.put("chapters", Ops.CHAPTERS.stream().map(this::addChapter).toList());
         // The core specifications: each is a small, separate model of one subject.
         for (Class<?> core : List.of(TaggedSwap.class, ContpteBlocks.class, DynamicTagStorage.class)) {

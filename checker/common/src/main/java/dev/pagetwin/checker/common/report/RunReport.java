@@ -199,7 +199,9 @@ public record RunReport(String command, RunResult result) {
                         List.of(test.name(), test.text(), test.html() == null ? test.detail() : "see " + page(test)))
                 .toList();
         List<RunPage.Section> sections = new ArrayList<>(RunPage.Section.ofOutcomes(result.tests()));
-        sections.add(new RunPage.Section("Tests", /* note= */ "", /* plot= */ "", List.of("test", "result", "detail"), rows));
-        return new RunPage(command, result.verdictLine(), result.summary(), /* found= */ List.of(), sections, json()).html();
+        sections.add(new RunPage.Section(
+                "Tests", /* note= */ "", /* plot= */ "", List.of("test", "result", "detail"), rows));
+        return new RunPage(command, result.verdictLine(), result.summary(), /* found= */ List.of(), sections, json())
+                .html();
     }
 }

@@ -48,8 +48,18 @@ public record TestResult(
     /** A result whose signature is its name and message. */
     public static TestResult of(String name, Verdict verdict, String message) {
         String signature = name + ": " + message;
-        return new TestResult(name, verdict, message, signature, /* title= */ signature, /* detail= */ "",
-                /* counterexample= */ null, /* location= */ null, /* html= */ null, /* outcomes= */ null, Excuse.NONE);
+        return new TestResult(
+                name,
+                verdict,
+                message,
+                signature,
+                /* title= */ signature,
+                /* detail= */ "",
+                /* counterexample= */ null,
+                /* location= */ null,
+                /* html= */ null,
+                /* outcomes= */ null,
+                Excuse.NONE);
     }
 
     public TestResult withName(String name) {

@@ -73,6 +73,7 @@ public final class GuardWriter extends ClassVisitor {
     private final GuardFinder guards;
     /** Gets the file and line of each call of one of the {@link #IDENTITY_HASHES}. */
     private final Consumer<String> identityHashes;
+
     private final boolean inLibrary;
     /** The name of the class's source file, for messages; the class's name if the class file does not record it. */
     private String sourceFile;
@@ -262,8 +263,11 @@ public final class GuardWriter extends ClassVisitor {
             // The name of an added method must not contain the angle brackets of <init> and <clinit>.
             String name = "lambda$" + methodName.replaceAll("[<>]", "") + "$guarded" + addedLambdas++;
             MethodVisitor body = visitMethod(
-                    Opcodes.ACC_PRIVATE | Opcodes.ACC_STATIC | Opcodes.ACC_SYNTHETIC, name, descriptor,
-                    /* signature= */ null, /* exceptions= */ null);
+                    Opcodes.ACC_PRIVATE | Opcodes.ACC_STATIC | Opcodes.ACC_SYNTHETIC,
+                    name,
+                    descriptor,
+                    /* signature= */ null,
+                    /* exceptions= */ null);
             Label start = new Label();
             body.visitCode();
             body.visitLabel(start);

@@ -120,7 +120,8 @@ final class ExactKryo extends Kryo {
     /** The kernel's allocator of tag buffers: the byte arrays in which a design saves the memory tags of a page. */
     private final TagAccess tagAllocator;
 
-    @SuppressWarnings("nullness:method.invocation") // the fields are assigned before any method of this object is called
+    @SuppressWarnings(
+            "nullness:method.invocation") // the fields are assigned before any method of this object is called
     ExactKryo(DesignHooks design, TagAccess tagAllocator) {
         // Kryo writes an object once, and writes only a reference when it meets the object again. This preserves shared
         // objects and cycles.
@@ -196,7 +197,8 @@ final class ExactKryo extends Kryo {
         // EclipseTable describes a hash table class of the library Eclipse Collections. It is null for other classes.
         EclipseTable eclipse = EclipseTable.of(type);
         if (eclipse != null) {
-            return serializer((out, table) -> writeEclipseTable(out, eclipse, table), in -> readEclipseTable(in, eclipse));
+            return serializer(
+                    (out, table) -> writeEclipseTable(out, eclipse, table), in -> readEclipseTable(in, eclipse));
         }
         if (ReadWriteLocks.covers(type)) {
             return readWriteLocks;
@@ -204,7 +206,8 @@ final class ExactKryo extends Kryo {
         if (type == ReentrantLock.class) {
             // A lock's state is the number of times that it is held.
             return serializer(
-                    (Output out, ReentrantLock lock) -> out.writeInt(lock.getHoldCount()), ExactKryo::readReentrantLock);
+                    (Output out, ReentrantLock lock) -> out.writeInt(lock.getHoldCount()),
+                    ExactKryo::readReentrantLock);
         }
         if (type == StampedLock.class) {
             // There is nothing to save, since the state is saved between calls of the design, when no lock may be held.

@@ -230,7 +230,9 @@ public final class Inspector {
     /** The code that the design must add for its leaks to be judged; empty if it needs none. */
     public List<String> remedy() {
         List<Field> uncheckedFields = uncheckedFields();
-        return uncheckedFields.isEmpty() ? List.of() : OwnLeakCheck.template(designClass, LeakRule.names(uncheckedFields));
+        return uncheckedFields.isEmpty()
+                ? List.of()
+                : OwnLeakCheck.template(designClass, LeakRule.names(uncheckedFields));
     }
 
     /**

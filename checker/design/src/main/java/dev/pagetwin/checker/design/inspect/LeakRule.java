@@ -138,8 +138,8 @@ final class LeakRule {
 
         // A trial seldom needs to be repeated with other tags, so each repeat runs only on demand.
         Map<Variant, LeakTrial> reruns = new HashMap<>();
-        Function<Variant, LeakTrial> withOtherTags = variant ->
-                reruns.computeIfAbsent(variant, key -> LeakTrial.run(designFactory.get(), variant, OTHER_TAG_SEED, endless));
+        Function<Variant, LeakTrial> withOtherTags = variant -> reruns.computeIfAbsent(
+                variant, key -> LeakTrial.run(designFactory.get(), variant, OTHER_TAG_SEED, endless));
         for (Place place : placesToClassify(trials)) {
             addLimit(place, groupByUse(place, trials, withOtherTags));
         }
@@ -206,7 +206,8 @@ final class LeakRule {
     private static Map<Use, List<LeakTrial>> groupByUse(
             Place place, List<LeakTrial> trials, Function<Variant, LeakTrial> withOtherTags) {
         boolean allocates = trials.stream().anyMatch(LeakTrial::allocated);
-        boolean isEverFreed = trials.stream().anyMatch(trial -> trial.classify(place, /* slotEntriesLeak= */ () -> false) == Use.FREED);
+        boolean isEverFreed = trials.stream()
+                .anyMatch(trial -> trial.classify(place, /* slotEntriesLeak= */ () -> false) == Use.FREED);
         Map<Use, List<LeakTrial>> trialsByUse = new HashMap<>();
         for (LeakTrial trial : trials) {
             BooleanSupplier holdsTags = () -> trial.differsIn(place.field(), withOtherTags.apply(trial.variant()));

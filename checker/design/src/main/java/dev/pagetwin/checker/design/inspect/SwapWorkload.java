@@ -51,6 +51,7 @@ final class SwapWorkload {
     private static final int FRAME = 0;
     /** The page frame to which a page migrates. */
     private static final int SPARE_FRAME = 1;
+
     private static final int SWAP_DEVICE = 0;
     /** A tag has four bits. */
     private static final int TAG_VALUES = 16;

@@ -227,7 +227,8 @@ public final class TestStatics {
      * Initialises a class, and returns the static fields of the class and of its supertypes. Only classes of the user
      * and of the user's libraries count, since the classes of the JDK and of pagetwin are not reloaded.
      */
-    private static List<Field> collectStaticFields(@Nullable Class<?> type, ClassLoader fresh) throws ClassNotFoundException {
+    private static List<Field> collectStaticFields(@Nullable Class<?> type, ClassLoader fresh)
+            throws ClassNotFoundException {
         if (type == null || !(isUserClass(type) || ObjectGraph.isLibrary(type))) {
             return List.of();
         }

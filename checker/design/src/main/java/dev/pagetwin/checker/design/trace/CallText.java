@@ -79,7 +79,8 @@ final class CallText {
         }
         boolean returnsValue = !completion.threw() && method.getReturnType() != void.class;
         if (returnsValue) {
-            symbols.addAll(ObjectSymbols.in(value(/* name= */ "", method.getAnnotatedReturnType(), completion.result())));
+            symbols.addAll(
+                    ObjectSymbols.in(value(/* name= */ "", method.getAnnotatedReturnType(), completion.result())));
         }
         return new TracedCall.Operands(symbols, firstArgument, process, returnsValue || completion.threw());
     }

@@ -127,7 +127,8 @@ public final class FieldWrites {
                 Class<?> callee = usersClass(call.owner);
                 boolean removes = REMOVES.matcher(call.name).matches();
                 if (callee != null) {
-                    boolean mayPassField = Stream.of(Type.getArgumentTypes(call.desc)).anyMatch(loadedTypes::contains);
+                    boolean mayPassField =
+                            Stream.of(Type.getArgumentTypes(call.desc)).anyMatch(loadedTypes::contains);
                     hasAlias |= mayPassField;
                     // The design may override a method of its superclass, so such a search starts at the design.
                     visit(callee.isAssignableFrom(design) ? design : callee, call.name);

@@ -66,6 +66,7 @@ public final class HookRecorder implements CallTracer {
 
     /** Formats a call, and lists the objects that the call concerns (its operands). */
     private final CallText formatter;
+
     private final Function<HookRecorder, Kernel> booter;
     /** Caches the source location at which the design implements each hook. */
     private final Map<Method, CodePlace> hookPlaces = new HashMap<>();
@@ -91,6 +92,7 @@ public final class HookRecorder implements CallTracer {
      * changed and the source line of each service call. {@code QUERIES} also records the queries.
      */
     private Level level = Level.NOTHING;
+
     private boolean inStep;
     private boolean inHook;
 
@@ -216,17 +218,17 @@ public final class HookRecorder implements CallTracer {
         // A hook that is called outside a step is a query.
         Collection<TracedCall> destination = inStep ? hooks : queries;
         destination.add(new TracedCall(
-                        call.name(),
-                        formatter.of(call, completion),
-                        formatter.operands(call, completion),
-                        place.text(),
-                        place.byUser(),
-                        completion.threw(),
-                        /* lostRace= */ false,
-                        List.copyOf(services),
-                        unrecordedServices,
-                        changes,
-                        eventsSoFar()));
+                call.name(),
+                formatter.of(call, completion),
+                formatter.operands(call, completion),
+                place.text(),
+                place.byUser(),
+                completion.threw(),
+                /* lostRace= */ false,
+                List.copyOf(services),
+                unrecordedServices,
+                changes,
+                eventsSoFar()));
         return completion;
     }
 

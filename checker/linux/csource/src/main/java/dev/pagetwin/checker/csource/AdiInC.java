@@ -329,9 +329,9 @@ final class AdiInC extends Adi {
     // ---- arch hooks
 
     /** Saves the tags of a page that is being unmapped. Returns whether that succeeded.
-    *
-    * @throws Trap if the C code crashes or hangs
-    * @throws Unsupported if the C code exhausts the sandbox's heap
+     *
+     * @throws Trap if the C code crashes or hangs
+     * @throws Unsupported if the C code exhausts the sandbox's heap
      */
     @Override
     protected boolean save(int mm, @VpnNo int va, @PfnNo int pfn) {

@@ -102,7 +102,7 @@ final class Heap {
     private static int roundUpToWords(int bytes) {
         return (bytes + Integer.BYTES - 1) & -Integer.BYTES;
     }
-    
+
     /** First-fit {@code kzalloc}. Returns 0 if the heap is full. */
     int alloc(int bytes) {
         int chunksNeeded = chunksFor(bytes);

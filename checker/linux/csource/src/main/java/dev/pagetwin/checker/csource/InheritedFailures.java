@@ -116,7 +116,8 @@ public final class InheritedFailures {
         if (run.hasFailed()) {
             return false;
         }
-        Op failingStep = new RaceSweep(bounds, base, compare).withFailingRace(steps, run.machine(), Raced.without(last));
+        Op failingStep =
+                new RaceSweep(bounds, base, compare).withFailingRace(steps, run.machine(), Raced.without(last));
         PteRace baseRace = Raced.accessDuring(failingStep);
         if (baseRace == null || baseRace.access() != race.access()) {
             return false;

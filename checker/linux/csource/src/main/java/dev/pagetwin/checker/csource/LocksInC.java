@@ -46,7 +46,8 @@ final class LocksInC {
         boolean shared = (how & SHARED) != 0;
         boolean waits = (how & TRY) == 0;
         // Only a read lock can be taken again while it is held, and only for reading.
-        boolean conflictsWithHeldLock = rules.holdsAny(taken -> taken.lock().equals(address) && !(shared && taken.shared()));
+        boolean conflictsWithHeldLock =
+                rules.holdsAny(taken -> taken.lock().equals(address) && !(shared && taken.shared()));
         if (conflictsWithHeldLock) {
             if (waits) {
                 throw new Trap("deadlock: takes " + describe(readCString, place) + ", which it holds already");

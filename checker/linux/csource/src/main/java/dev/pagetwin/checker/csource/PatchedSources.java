@@ -56,7 +56,8 @@ final class PatchedSources {
     /** The source files in which more than comments and layout changed. */
     List<Change> changes() throws IOException {
         List<Change> changes = new ArrayList<>();
-        List<String> sourceNames = names.stream().filter(name -> name.matches(".*\\.[chS]")).toList();
+        List<String> sourceNames =
+                names.stream().filter(name -> name.matches(".*\\.[chS]")).toList();
         for (String name : sourceNames) {
             Path copy = copies.resolve(name).normalize();
             SourceFile before = parse(tree.resolve(name));

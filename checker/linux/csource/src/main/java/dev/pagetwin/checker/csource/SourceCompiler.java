@@ -356,7 +356,8 @@ final class SourceCompiler {
      */
     private MissingNames problemsWithSignatures() {
         MissingNames missing = new MissingNames();
-        EntryPoints.unknownSignatures(functions()).forEach((name, problem) -> missing.addOther(locationOf(name) + problem));
+        EntryPoints.unknownSignatures(functions())
+                .forEach((name, problem) -> missing.addOther(locationOf(name) + problem));
         return missing;
     }
 

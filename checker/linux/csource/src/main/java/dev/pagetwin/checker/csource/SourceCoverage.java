@@ -197,7 +197,9 @@ final class SourceCoverage {
                 blocks.forEach(block -> oldBlocks.remove(block.words()));
             }
         }
-        probedFunctions.stream().filter(ProbedFunction::changed).forEach(probed -> markChangedBlocks(probed, oldBlocks));
+        probedFunctions.stream()
+                .filter(ProbedFunction::changed)
+                .forEach(probed -> markChangedBlocks(probed, oldBlocks));
         for (PatchedSources.Change change : changes) {
             if (change.copy().equals(file)) {
                 probedFunctions.stream()
@@ -380,7 +382,8 @@ final class SourceCoverage {
         Stream<ProbedFunction> uncalled = uncalledFunctions()
                 .sorted(Comparator.comparing(probed -> probed.function().local()));
         List<String> parts = new ArrayList<>(buildNotes);
-        List<String> leftToHarness = Stream.concat(substitutions.stream().sorted().map(Substitution::label), inertCalls())
+        List<String> leftToHarness = Stream.concat(
+                        substitutions.stream().sorted().map(Substitution::label), inertCalls())
                 .toList();
         if (!leftToHarness.isEmpty()) {
             // Phrases.first(n, list) names the first n items, and abbreviates the rest.

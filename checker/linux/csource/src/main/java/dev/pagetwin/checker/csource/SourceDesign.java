@@ -168,11 +168,12 @@ public final class SourceDesign implements Design {
         }
     }
 
-    private static SourceDesign compileUnpatched(List<Path> files, List<Path> includes, List<Path> trees, Path directory)
+    private static SourceDesign compileUnpatched(
+            List<Path> files, List<Path> includes, List<Path> trees, Path directory)
             throws IOException, SourceException {
         return compile(files, includes, trees, directory, /* base= */ null, /* changes= */ List.of());
     }
-    
+
     /** Resolves a source file, which may be given relative to the kernel tree. */
     private static Path resolveSource(Path file, @Nullable Path linux) {
         return linux == null || Files.exists(file) ? file : linux.resolve(file);

@@ -126,7 +126,10 @@ final class SuspectLines {
                 lines,
                 "C that ran at step " + step + (hasPassingStep ? ", but in no passing step of this kind" : ""),
                 onlyInFailure);
-        addSection(lines, "C that did not run at step " + step + ", but in every passing step of this kind", skippedInFailure);
+        addSection(
+                lines,
+                "C that did not run at step " + step + ", but in every passing step of this kind",
+                skippedInFailure);
         return lines;
     }
 

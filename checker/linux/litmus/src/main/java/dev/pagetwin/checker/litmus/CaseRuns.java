@@ -59,7 +59,8 @@ public final class CaseRuns {
     /** The outcomes that a release can have. */
     List<Answer> outcomesOn(String release) {
         return outcomes().stream()
-                .filter(outcome -> releaseOf(outcome).isEmpty() || releaseOf(outcome).equals(release))
+                .filter(outcome ->
+                        releaseOf(outcome).isEmpty() || releaseOf(outcome).equals(release))
                 .toList();
     }
 

@@ -109,7 +109,8 @@ record ClaimParser(
         String operand = Objects.requireNonNullElse(parts.group("values"), Answer.YES);
         // The right side is another fact, as in 5:tag=3:tag, and not a list of values.
         if (operand.contains(":")) {
-            return new Claim.Term(fact, negated, relation, /* values= */ Map.of(), comparedFact(word, fact, operand, covered));
+            return new Claim.Term(
+                    fact, negated, relation, /* values= */ Map.of(), comparedFact(word, fact, operand, covered));
         }
         // Many cases give the same text, which is parsed only once.
         Map<String, List<String>> valuesByText = new HashMap<>();

@@ -80,7 +80,8 @@ public final class JointTable {
                     // gap.
                     Set<Fact> differences = outcome.differencesFromClosest(allowedOutcomes);
                     if (!differences.isEmpty()) {
-                        gapsByCase.computeIfAbsent(testCase.key(), key -> new LinkedHashMap<>())
+                        gapsByCase
+                                .computeIfAbsent(testCase.key(), key -> new LinkedHashMap<>())
                                 .put(outcome, differences);
                     }
                 }

@@ -43,16 +43,19 @@ final class LitmusParser {
     private final String name;
     /** Computes symbolic sizes, such as {@code 2*cont}, for one page size. */
     private final Sizes sizes;
+
     private final Map<String, List<String>> variables = new LinkedHashMap<>();
     /** The name of each variable in its {@code for} line, for the error about an unused variable. */
     private final List<LitmusWord> variableWords = new ArrayList<>();
     /** The name of each call: its label, or else its number. */
     private final List<String> labels = new ArrayList<>();
+
     private final List<List<LitmusWord>> calls = new ArrayList<>();
     private final List<ClaimLine> claimLines = new ArrayList<>();
     private final List<LitmusWord> shownWords = new ArrayList<>();
     /** The {@code any} lines, by their index in {@link #calls}. */
     private final Map<Integer, AnyExpander.AnyLine> anyLines = new HashMap<>();
+
     private List<LitmusWord> setup = List.of();
 
     /** Every assignment of values to the variables so far. */

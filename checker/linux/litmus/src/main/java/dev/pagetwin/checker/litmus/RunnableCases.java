@@ -119,8 +119,9 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         }
         List<String> statements = new ArrayList<>();
         if (runnable.size() < written.size()) {
-            statements.add("any left out " + Phrases.count(written.size() - runnable.size(), "case")
-                    + " that cannot run here" + (callsThatCannotRun.isEmpty() ? "" : ": " + String.join(", ", callsThatCannotRun)));
+            statements.add(
+                    "any left out " + Phrases.count(written.size() - runnable.size(), "case") + " that cannot run here"
+                            + (callsThatCannotRun.isEmpty() ? "" : ": " + String.join(", ", callsThatCannotRun)));
         }
         statements.add("any left out what does not apply at its line: "
                 + typesNeverChosen.stream().map(CallType::text).collect(Collectors.joining(", ")));

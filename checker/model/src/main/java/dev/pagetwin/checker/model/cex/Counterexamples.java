@@ -92,7 +92,12 @@ public final class Counterexamples {
         boolean isSmallFile = bytes.length < Texts.BYTES / Texts.LINE;
         int canonicalBytes = isSmallFile ? 0 : toUtf8(cex).length;
         if (canonicalBytes > Texts.BYTES) {
-            throw new CexException(file, /* line= */ 1, /* column= */ 1, canonicalBytes + " bytes in canonical form", "at most " + Texts.BYTES);
+            throw new CexException(
+                    file,
+                    /* line= */ 1,
+                    /* column= */ 1,
+                    canonicalBytes + " bytes in canonical form",
+                    "at most " + Texts.BYTES);
         }
         return cex;
     }

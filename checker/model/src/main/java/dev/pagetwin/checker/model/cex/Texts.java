@@ -69,6 +69,7 @@ public final class Texts {
     private static final Pattern KEBAB = Pattern.compile("[a-z0-9]+(?:-[a-z0-9]+)*");
     /** Like {@link #KEBAB}, but dots may also join the parts, as in {@code linux-6.12}. */
     private static final Pattern VERSIONED = Pattern.compile("[a-z0-9]+(?:[-.][a-z0-9]+)*");
+
     private static final Pattern PROPERTY = Pattern.compile("[A-Z][A-Za-z0-9]*");
 
     private Texts() {}

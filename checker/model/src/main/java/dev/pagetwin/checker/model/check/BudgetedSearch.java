@@ -51,6 +51,7 @@ final class BudgetedSearch {
     private final RandomSearch search;
     /** True if the user's design is tested, and false for pagetwin's own reference implementation. */
     private final boolean testsGivenDesign;
+
     private final Predicate<RandomSearch.Found> isKnown;
     private final RunContext context;
 
@@ -173,8 +174,8 @@ final class BudgetedSearch {
         extraSteps += STEPS_PER_EXTENSION;
         List<String> missingOperations = CheckReport.neverReached(search.rows(), search.coverage(), testsGivenDesign);
         List<Preset> presets = schedule.presets().stream()
-                .filter(preset ->
-                        preset.isTiny() && !Collections.disjoint(CheckReport.operationsOf(preset.name()), missingOperations))
+                .filter(preset -> preset.isTiny()
+                        && !Collections.disjoint(CheckReport.operationsOf(preset.name()), missingOperations))
                 .toList();
         if (presets.isEmpty()) {
             return continueSearch(Limit.ofSteps(STEPS_PER_EXTENSION), this::isNew);

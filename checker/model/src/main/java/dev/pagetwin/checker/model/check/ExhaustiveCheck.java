@@ -110,9 +110,12 @@ public record ExhaustiveCheck(
                 .result();
     }
 
-    /** The result of all searches.
+    /**
+     * The result of all searches.
      *
-     * @param rulesForReview the advisory rules that the design has broken. Breaking them is no failure, but a human should look at it */
+     * @param rulesForReview the advisory rules that the design has broken. Breaking them is no failure, but a human
+     *     should look at it
+     */
     private record SearchOutcome(RunResult result, List<String> rulesForReview) {}
 
     /** Runs the searches, and builds the report from their results. */
@@ -164,7 +167,8 @@ public record ExhaustiveCheck(
                 verbose ? report.lines() : summary(report, tableNotes),
                 report.conclusion(),
                 report.json(),
-                verdictLine -> RunPages.of(report, Failures.link(cex), throughput).html(verdictLine));
+                verdictLine ->
+                        RunPages.of(report, Failures.link(cex), throughput).html(verdictLine));
         return new SearchOutcome(result, report.forReview());
     }
 

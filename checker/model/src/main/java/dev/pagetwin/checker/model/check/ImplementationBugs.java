@@ -97,6 +97,11 @@ public final class ImplementationBugs {
     private static RunResult resultOf(TestResult failure, Counterexample cex) {
         String conclusion = cex.design() + " " + cex.divergence().brief() + " in "
                 + Phrases.count(cex.steps().size(), "step") + "; see " + cex.id() + Counterexamples.EXTENSION;
-        return new RunResult(List.of(failure), List.of("the check ended at this failure"), conclusion, /* json= */ null, /* html= */ null);
+        return new RunResult(
+                List.of(failure),
+                List.of("the check ended at this failure"),
+                conclusion,
+                /* json= */ null,
+                /* html= */ null);
     }
 }

@@ -113,7 +113,8 @@ public final class RandomCheck {
             @Nullable Path counterexamples,
             boolean verbose,
             @Nullable Remote remote) {
-        public static final Settings DEFAULT = new Settings(List.of(), /* counterexamples= */ null, /* verbose= */ false, /* remote= */ null);
+        public static final Settings DEFAULT =
+                new Settings(List.of(), /* counterexamples= */ null, /* verbose= */ false, /* remote= */ null);
     }
 
     /** Creates a check whose known failures are those in the user's baseline file. */

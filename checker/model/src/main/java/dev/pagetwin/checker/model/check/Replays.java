@@ -248,6 +248,12 @@ public final class Replays {
         if (target == null) {
             SeededBugs.ALL.forEach(bug -> isReproducedById.put(bug.id(), reproduced.contains(bug.id())));
         }
-        return new Replayed(testsRun, testsRun - problems.size(), problems, isReproducedById, /* onTarget= */ target != null, skips);
+        return new Replayed(
+                testsRun,
+                testsRun - problems.size(),
+                problems,
+                isReproducedById,
+                /* onTarget= */ target != null,
+                skips);
     }
 }

@@ -91,7 +91,8 @@ final class TableFile {
         if (saved == null) {
             return null;
         }
-        ExplorationResult row = new ExplorationResult(question, saved.outcome(), /* failing= */ null, saved.bytes(), saved.nanos());
+        ExplorationResult row =
+                new ExplorationResult(question, saved.outcome(), /* failing= */ null, saved.bytes(), saved.nanos());
         table.add(row);
         reused++;
         return row;

@@ -51,12 +51,11 @@ public final class DesignPresets {
      * @throws BadInput if none does
      */
     public static List<Preset> applying(List<Preset> presets, Design design) {
-        List<Preset> applying = presets.stream()
-                .filter(preset -> appliesTo(preset, design))
-                .toList();
+        List<Preset> applying =
+                presets.stream().filter(preset -> appliesTo(preset, design)).toList();
         if (applying.isEmpty()) {
-            throw new BadInput(
-                    "design " + design.name() + ": no preset applies; " + String.join("; ", skipLines(presets, design)));
+            throw new BadInput("design " + design.name() + ": no preset applies; "
+                    + String.join("; ", skipLines(presets, design)));
         }
         return applying;
     }
@@ -95,7 +94,7 @@ public final class DesignPresets {
     private static boolean appliesTo(Preset preset, Design design) {
         return design.skipReason(preset.bounds()) == null;
     }
-    
+
     /** The names of the presets that do not apply to the design, grouped by the reason. */
     private static Map<String, List<String>> skippedByReason(List<Preset> presets, Design design) {
         Map<String, List<String>> byReason = new TreeMap<>();

@@ -122,8 +122,7 @@ public final class Hunt {
         }
         FailureIdentity identity = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
         MinimisedRun minimised = minimise(preset.bounds(), bug.design(), compare, found.ops(), identity, stop);
-        Counterexample draft =
-                draftOf(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
+        Counterexample draft = draftOf(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
         // The search for harm may take as many steps as the search for the bug has taken.
         long stepsForHarm = Math.max(MIN_STEPS_FOR_HARM, steps);
         Counterexample described = withHarmAndDescription(draft, bug.design(), preset, stepsForHarm);
@@ -159,7 +158,8 @@ public final class Hunt {
             // trace need not be the shortest, and is shrunk.
             Run stalled = Run.of(preset.bounds(), design, compare, ops);
             FailureIdentity identity = FailureIdentity.of(requireFailure(stalled.divergence(), design));
-            MinimisedRun shrunk = minimiseWithinPreset(preset, design, compare, stalled.ops(), identity, /* maxSteps= */ Integer.MAX_VALUE);
+            MinimisedRun shrunk = minimiseWithinPreset(
+                    preset, design, compare, stalled.ops(), identity, /* maxSteps= */ Integer.MAX_VALUE);
             run = shrunk.run();
             minimal = lengthClaim(shrunk, ops.size());
         } else {
@@ -206,7 +206,8 @@ public final class Hunt {
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
     public Counterexample design(Design design, Compare compare, RandomSearch.Found found) {
-        return shrunkAndDescribed(design, compare, found, /* allowed= */ op -> true).withSource("seed " + seed);
+        return shrunkAndDescribed(design, compare, found, /* allowed= */ op -> true)
+                .withSource("seed " + seed);
     }
 
     /**
@@ -224,11 +225,16 @@ public final class Hunt {
         if (first.steps().size() <= READABLE_STEPS) {
             return first;
         }
-        progress.at("searching for a failure of fewer than " + first.steps().size() + " steps", /* steps= */ 0, /* max= */ 0);
+        progress.at(
+                "searching for a failure of fewer than " + first.steps().size() + " steps",
+                /* steps= */ 0,
+                /* max= */ 0);
         FailureIdentity identity = FailureIdentity.of(found.divergence());
         Predicate<RandomSearch.Found> isSameFailure = other -> identity.keeps(other.divergence()) && wanted.test(other);
-        Limit budget = Limit.ofSteps(STEPS_FOR_SHORTER_FAILURE / design.stepCost()).or(stop);
-        RandomSearch.Found shorter = ShorterFailure.search(schedule, seed, found.ops().size(), isSameFailure, budget);
+        Limit budget =
+                Limit.ofSteps(STEPS_FOR_SHORTER_FAILURE / design.stepCost()).or(stop);
+        RandomSearch.Found shorter =
+                ShorterFailure.search(schedule, seed, found.ops().size(), isSameFailure, budget);
         if (shorter == null) {
             return first;
         }
@@ -266,8 +272,7 @@ public final class Hunt {
         MinimisedRun minimised =
                 shrinker(design, compare, smaller, allowed, stop).minimise();
         ReferenceBug.ruleOut(bounds, design, minimised.ops());
-        Counterexample draft = draftOf(
-                        UNNAMED, DesignField.of(design), preset, compare, minimised, "random search")
+        Counterexample draft = draftOf(UNNAMED, DesignField.of(design), preset, compare, minimised, "random search")
                 .withMinimal(lengthClaim(minimised, found.ops().size()))
                 .namedBySteps();
         // The harm search takes random steps. It is skipped for a large machine, where those steps would rarely touch

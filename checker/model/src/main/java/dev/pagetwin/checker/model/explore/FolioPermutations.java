@@ -44,13 +44,10 @@ final class FolioPermutations {
     static List<int[]> slots(Bounds bounds) {
         int perDevice = bounds.slots() / bounds.devices();
         int size = 1 << bounds.order();
-        return permuteGroups(
-                bounds.slots(),
-                bounds.order(),
-                first -> {
-                    boolean liesOnOneDevice = first % perDevice + size <= perDevice;
-                    return liesOnOneDevice ? first / perDevice : ownClass(first);
-                });
+        return permuteGroups(bounds.slots(), bounds.order(), first -> {
+            boolean liesOnOneDevice = first % perDevice + size <= perDevice;
+            return liesOnOneDevice ? first / perDevice : ownClass(first);
+        });
     }
 
     /**

@@ -30,6 +30,7 @@ abstract class MachineExpander implements Expander {
     final CheckedStateCache checkedStates;
     /** Saves most progress checks, by finding a step that brings the loaded state closer to finishing its work. */
     final Descent descent;
+
     final CoverageCounters coverage;
 
     /** The key of a successor: the hash of its canonical encoding, which equivalent states share. */

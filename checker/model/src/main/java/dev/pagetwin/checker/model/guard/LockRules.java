@@ -293,7 +293,9 @@ public final class LockRules {
     public void requireNoneHeld() {
         if (!held.isEmpty()) {
             throw new Violation(
-                    DesignPromise.UNLOCKS, "returns with a lock held: " + describe.apply(held.get(0)), /* cycle= */ List.of());
+                    DesignPromise.UNLOCKS,
+                    "returns with a lock held: " + describe.apply(held.get(0)),
+                    /* cycle= */ List.of());
         }
     }
 

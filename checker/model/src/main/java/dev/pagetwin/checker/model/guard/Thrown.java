@@ -157,8 +157,10 @@ public final class Thrown {
         if (frames.isEmpty()) {
             return null;
         }
-        String callers =
-                frames.stream().skip(1).map(frame -> ", from " + fileAndLine(frame)).collect(Collectors.joining());
+        String callers = frames.stream()
+                .skip(1)
+                .map(frame -> ", from " + fileAndLine(frame))
+                .collect(Collectors.joining());
         String location = fileAndLine(frames.get(0)) + ", in " + frames.get(0).getMethodName() + callers;
         return new Place(location, typeAndMessage(e), /* inDesign= */ false, /* isEndlessLoop= */ false);
     }

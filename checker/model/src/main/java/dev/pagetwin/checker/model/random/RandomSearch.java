@@ -102,10 +102,11 @@ public final class RandomSearch {
         while (runs < schedule.replays() && !limit.stop().shouldStop()) {
             progress.at("replaying seeded bugs", 0, limit.steps());
             int count = (int) Math.min(RUNS_PER_BATCH, schedule.replays() - runs);
-            RunBatch.Executed replays = new RunBatch(seed, runs, count, /* maxSteps= */ Long.MAX_VALUE).execute(schedule, found -> {
-                failedReplays++;
-                return wanted.test(found);
-            });
+            RunBatch.Executed replays = new RunBatch(seed, runs, count, /* maxSteps= */ Long.MAX_VALUE)
+                    .execute(schedule, found -> {
+                        failedReplays++;
+                        return wanted.test(found);
+                    });
             runs += replays.tested().runs();
             replays.unwanted().forEach(onUnwanted);
             if (replays.found() != null) {

@@ -125,7 +125,12 @@ public final class RunSchedule {
      */
     static RunSchedule ofExactly(Design design, Compare compare, Preset preset) {
         return new RunSchedule(
-                design, compare, List.of(preset), /* bugRuns= */ List.of(), /* usesPresetsAsGiven= */ true, /* isFullSearch= */ false);
+                design,
+                compare,
+                List.of(preset),
+                /* bugRuns= */ List.of(),
+                /* usesPresetsAsGiven= */ true,
+                /* isFullSearch= */ false);
     }
 
     /** Plans a full search, but takes only the presets and seeded bugs whose preset is relevant to the design. */

@@ -109,8 +109,8 @@ public final class CexText {
             String firstBroken = broken.get(0);
             // Only a built-in property has a sentence that states it.
             String sentence = sentences.get(firstBroken);
-            lines.addAll(wrapWithHangingIndent(
-                    step + " breaks " + firstBroken + (sentence == null ? "" : ": " + sentence)));
+            lines.addAll(
+                    wrapWithHangingIndent(step + " breaks " + firstBroken + (sentence == null ? "" : ": " + sentence)));
         }
         if (broken.size() > 1) {
             lines.addAll(

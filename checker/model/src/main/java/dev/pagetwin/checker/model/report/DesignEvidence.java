@@ -160,7 +160,9 @@ final class DesignEvidence {
      */
     private static boolean hasCausedEvent(List<TracedCall> services, int index) {
         TracedCall service = services.get(index);
-        return index == 0 ? isWrite(service) : service.events() > services.get(index - 1).events();
+        return index == 0
+                ? isWrite(service)
+                : service.events() > services.get(index - 1).events();
     }
 
     /**
@@ -207,8 +209,8 @@ final class DesignEvidence {
                         .filter(difference -> difference.place().isLeak())
                         .anyMatch(leak -> mentions(leak.impl(), field));
                 if (hasLeaked) {
-                    return Optional.of(
-                            "last write of the leaked " + field + ": " + sourceLineOf(hook, change) + ", " + describeStepOf(hook));
+                    return Optional.of("last write of the leaked " + field + ": " + sourceLineOf(hook, change) + ", "
+                            + describeStepOf(hook));
                 }
             }
         }
@@ -301,7 +303,8 @@ final class DesignEvidence {
             if (hook.step >= failure.step() || wasCalledForDifferingSlot(hook)) {
                 return hook.call.changes().stream()
                         .limit(FIELD_WRITES_SHOWN)
-                        .map(change -> "write of " + change.field() + ": " + sourceLineOf(hook, change) + ", " + describeStepOf(hook))
+                        .map(change -> "write of " + change.field() + ": " + sourceLineOf(hook, change) + ", "
+                                + describeStepOf(hook))
                         .toList();
             }
         }

@@ -134,9 +134,8 @@ public record ExploreReport(
      * its failure has a counterexample, which is reported separately.
      */
     public List<TestResult> tests() {
-        return tests(rows.stream()
-                .filter(row -> !isFailure(row) || found == null)
-                .toList());
+        return tests(
+                rows.stream().filter(row -> !isFailure(row) || found == null).toList());
     }
 
     /** One result for each of the given presets, and one for each gap that concerns no single preset. */

@@ -98,8 +98,7 @@ public final class FailureAdvice {
         if (!isBuiltIn(design) || design == Designs.reference()) {
             return command;
         }
-        return command + (needsStrictOption(cex) ? " --strict" : "") + " --design "
-                + shellQuoted(design.name());
+        return command + (needsStrictOption(cex) ? " --strict" : "") + " --design " + shellQuoted(design.name());
     }
 
     /**

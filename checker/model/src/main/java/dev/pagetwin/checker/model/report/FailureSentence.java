@@ -103,9 +103,10 @@ public final class FailureSentence {
     }
 
     /** @param storedItself whether the process has itself stored the expected value there */
-    private static String describeRead(MmId process, String found, String place, String expected, boolean storedItself) {
-        return "process " + process + " reads " + found + " at " + place + (storedItself ? ", but stored " : " instead of ")
-                + expected;
+    private static String describeRead(
+            MmId process, String found, String place, String expected, boolean storedItself) {
+        return "process " + process + " reads " + found + " at " + place
+                + (storedItself ? ", but stored " : " instead of ") + expected;
     }
 
     private static String describeHarm(Counterexample.End end, Divergence failure, Stores stores) {
@@ -151,7 +152,8 @@ public final class FailureSentence {
         String va = read.va().symbol();
         if (read.kind() == Kind.DATA) {
             boolean fitsInInt = stored.matches("[0-9]{1,9}");
-            boolean storedItself = fitsInInt && stores.has(Kind.DATA, read.process(), read.va(), Integer.parseInt(stored));
+            boolean storedItself =
+                    fitsInInt && stores.has(Kind.DATA, read.process(), read.va(), Integer.parseInt(stored));
             return describeRead(read.process(), "the value " + found, va, stored, storedItself);
         }
         int granule = Arrays.mismatch(stored.toCharArray(), found.toCharArray());

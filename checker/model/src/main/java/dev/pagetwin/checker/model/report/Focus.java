@@ -55,7 +55,8 @@ public record Focus(List<String> ids, List<Integer> steps) {
 
     /** All steps of a run. */
     static Focus whole(int steps) {
-        return new Focus(/* ids= */ List.of(), IntStream.rangeClosed(1, steps).boxed().toList());
+        return new Focus(
+                /* ids= */ List.of(), IntStream.rangeClosed(1, steps).boxed().toList());
     }
 
     /**

@@ -262,7 +262,12 @@ public final class HookText {
     /** Adds a row such as "... 3 similar calls", unless the count is 0 or less. */
     private void addCountOfOmitted(boolean nested, int count, String noun) {
         if (count > 0) {
-            rows.add(new Row(nested, "... " + Phrases.count(count, noun), /* place= */ "", /* byUser= */ false, /* isGap= */ true));
+            rows.add(new Row(
+                    nested,
+                    "... " + Phrases.count(count, noun),
+                    /* place= */ "",
+                    /* byUser= */ false,
+                    /* isGap= */ true));
         }
     }
 }

@@ -32,6 +32,7 @@ public final class Lanes {
 
     /** The recorded states, one after each step. A "frame" here is such a state, and not a page frame. */
     private final List<RecordedRun.Frame> frames;
+
     private final List<Lane> lanes = new ArrayList<>();
 
     /**
@@ -165,7 +166,8 @@ public final class Lanes {
         RecordedRun.Side implSide = frame.impl();
         Map<LaneKind.Key, List<String>> spec = view.apply(frame.spec());
         // The implementation's side is not described if it is unreadable, or the same object as the specification's.
-        Map<LaneKind.Key, List<String>> impl = implSide == null || implSide == frame.spec() ? Map.of() : view.apply(implSide);
+        Map<LaneKind.Key, List<String>> impl =
+                implSide == null || implSide == frame.spec() ? Map.of() : view.apply(implSide);
         Map<LaneKind.Key, BothSides> objects = new LinkedHashMap<>();
         spec.forEach((lane, attributes) -> objects.put(lane, new BothSides(attributes, impl.get(lane))));
         return objects;
@@ -187,7 +189,8 @@ public final class Lanes {
 
     private static Map<LaneKind.Key, BothSides> contpteBlocks(RecordedRun.Frame frame) {
         Map<LaneKind.Key, BothSides> objects = new LinkedHashMap<>();
-        ContpteLanes.blocks(frame).forEach((block, bits) -> objects.put(block, new BothSides(List.of(bits), /* impl= */ null)));
+        ContpteLanes.blocks(frame)
+                .forEach((block, bits) -> objects.put(block, new BothSides(List.of(bits), /* impl= */ null)));
         return objects;
     }
 }

@@ -246,7 +246,7 @@ public final class LiveRun {
     private boolean isEnabled(Op op) {
         return op.guard(machine()) == null;
     }
-    
+
     /** Takes a goal's steps until it has no more. Returns false if a step does not succeed or the run ends first. */
     public boolean reach(Goal goal) {
         while (!isOver()) {

@@ -39,7 +39,7 @@ public final class QuickChecks {
 
     /** The value of {@link #step} for a correct step to which no monitor applies. */
     private static final int NO_MONITOR_APPLIED = 0;
-    
+
     private final Implementation impl;
     private final Kernel kernel;
     private final EventLog log;

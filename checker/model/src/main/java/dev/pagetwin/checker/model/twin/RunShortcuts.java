@@ -104,11 +104,11 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
             if (event instanceof HardwareEvent.PteWritten written
                     && m.alive(written.mm())
                     && m.mm(written.mm()).ptes().get(written.va()) instanceof Pte.Present entry) {
-                    var actualTags = m.page(entry.page()).tags();
-                    var storedTags = m.stored(written.mm(), written.va()).tags();
-                    if (!actualTags.equals(storedTags)) {
-                        return false;
-                    }
+                var actualTags = m.page(entry.page()).tags();
+                var storedTags = m.stored(written.mm(), written.va()).tags();
+                if (!actualTags.equals(storedTags)) {
+                    return false;
+                }
             }
         }
         return true;

@@ -96,7 +96,8 @@ public final class StepChecker {
         try {
             // Reading the state runs the design's code, so reset the budget that detects an endless loop.
             HangDetector.begin(impl.kernel().geometry());
-            return judgeAgainst(/* op= */ null, spec, Allowed.exactly(unchanged), Result.OK, /* events= */ List.of(), number);
+            return judgeAgainst(
+                    /* op= */ null, spec, Allowed.exactly(unchanged), Result.OK, /* events= */ List.of(), number);
         } catch (Throwable e) {
             return crashed(unchanged, e, number);
         }

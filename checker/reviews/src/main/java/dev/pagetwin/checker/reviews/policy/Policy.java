@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 abstract class Policy {
     /** The filter that accepts every frame. */
     protected static final FrameFilter ANY_FRAME = frame -> true;
-    
+
     private final String name;
     private final String description;
 

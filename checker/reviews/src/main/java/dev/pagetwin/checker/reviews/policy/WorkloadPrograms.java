@@ -70,6 +70,7 @@ final class WorkloadPrograms {
     private final Workload workload;
     /** The size of the simulated machine, and the length of the run. */
     private final Size size;
+
     private final Random random;
 
     /**

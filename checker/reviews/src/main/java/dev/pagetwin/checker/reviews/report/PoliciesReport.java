@@ -197,7 +197,8 @@ public record PoliciesReport(PolicyComparison comparison) {
             @Json.Inline @Nullable MetricsJson metrics) {
         static RowJson of(PolicyMeasurement row) {
             boolean foundBug = !row.holds();
-            Verdict verdict = ModelVerdicts.judge(new Reviewed(foundBug, /* complete= */ true)).verdict();
+            Verdict verdict = ModelVerdicts.judge(new Reviewed(foundBug, /* complete= */ true))
+                    .verdict();
             return new RowJson(
                     row.workload().text(),
                     row.policy(),

@@ -107,8 +107,7 @@ public record ReviewReport(
 
     private static Verdict verdictOf(Answer answer) {
         boolean foundBug = answer.counterexample() != null;
-        return ModelVerdicts.judge(new Reviewed(foundBug, answer.complete()))
-                .verdict();
+        return ModelVerdicts.judge(new Reviewed(foundBug, answer.complete())).verdict();
     }
 
     /** The text after the verdict on the last line. */

@@ -143,7 +143,8 @@ final class CheckCommand extends TargetCommand {
         reject("with --source, whose files are only here", "--engine", "--master", "--conf");
         return reports.run(this, budgetOptions.budget(), seed == null ? 0 : seed, threads, out, context -> {
             SourceDesign design = target.sources().design();
-            RandomCheck.Settings settings = new RandomCheck.Settings(presets.names(), counterexamples, verbose, /* remote= */ null);
+            RandomCheck.Settings settings =
+                    new RandomCheck.Settings(presets.names(), counterexamples, verbose, /* remote= */ null);
             return new SourceVerdict(design, comparison.of(design), context).check(settings);
         });
     }

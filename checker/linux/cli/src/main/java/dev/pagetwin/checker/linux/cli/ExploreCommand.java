@@ -121,8 +121,8 @@ final class ExploreCommand extends TargetCommand {
                 out,
                 context -> {
                     SourceDesign design = target.sources().design();
-                    ExhaustiveCheck check =
-                            search.check(design, comparison.of(design), /* bug= */ null, /* specOnly= */ false, maxSteps);
+                    ExhaustiveCheck check = search.check(
+                            design, comparison.of(design), /* bug= */ null, /* specOnly= */ false, maxSteps);
                     return new SourceVerdict(design, comparison.of(design), context)
                             .explore(writer -> check.run(
                                     new Explorer(Options.defaults().withWorkers(workers)),

@@ -129,7 +129,8 @@ public final class LitmusDesigns {
         List<String> notes = new ArrayList<>();
         // The notes on what the tests have and have not checked in each design.
         designs.forEach(subject -> notes.addAll(DesignCoverage.notes(subject.design, failed)));
-        return new AddedColumns(columns, new RunResult(results, notes, String.join(", ", caveats), /* json= */ null, /* html= */ null));
+        return new AddedColumns(
+                columns, new RunResult(results, notes, String.join(", ", caveats), /* json= */ null, /* html= */ null));
     }
 
     /** Runs a test on the only design. The test's own result comes first, and carries the table. */

@@ -144,7 +144,8 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
     Plan ldg() {
         return readFaults(span.va())
                 .thenAccess(
-                        sequence(NO_SIGNAL, loadTag(span.va(), call.get(Arg.GRANULE))), signalWithoutValue(Remark.Kind.TAG));
+                        sequence(NO_SIGNAL, loadTag(span.va(), call.get(Arg.GRANULE))),
+                        signalWithoutValue(Remark.Kind.TAG));
     }
 
     /** A load through a tagged pointer. A tag check fault follows if the pointer's tag is not the granule's. */

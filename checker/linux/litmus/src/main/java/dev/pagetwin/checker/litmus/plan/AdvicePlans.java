@@ -204,7 +204,9 @@ final class AdvicePlans {
             // If the page is in swap, read it into a free frame where that is possible.
             return slot == null
                     ? DONE
-                    : first(Allocation.forSwapRead(slot, /* order= */ 0, page -> new Willneed(span.mm(), va, page)), DONE);
+                    : first(
+                            Allocation.forSwapRead(slot, /* order= */ 0, page -> new Willneed(span.mm(), va, page)),
+                            DONE);
         }));
     }
 
@@ -335,7 +337,8 @@ final class AdvicePlans {
                 state -> pages,
                 va -> when(
                         m -> m.mm(mm).swap(va) != null,
-                        new FaultPlans(mm, va, /* write= */ false, sizes, /* outOfMemory= */ DONE).thenAccess(DONE, signal -> DONE)));
+                        new FaultPlans(mm, va, /* write= */ false, sizes, /* outOfMemory= */ DONE)
+                                .thenAccess(DONE, signal -> DONE)));
     }
 
     /** Allocates the large folio, copies the pages into it, and maps it. The allocation may fail by injection. */

@@ -288,7 +288,8 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         // Map the copy, if there is one to map.
         Plan map = first(sequence(take(new Cow.Map(mm)), dirtyPteByRelease), DONE);
         // The model copies a page of a large folio even for its only owner, which is a known difference from Linux 7.3.
-        Plan noteDifferenceFromLinux = when(this::isSoleOwnerOfLargeFolio, byRelease(DONE, meets(PlanLimit.LARGE_FOLIO_UNSHARE)));
+        Plan noteDifferenceFromLinux =
+                when(this::isSoleOwnerOfLargeFolio, byRelease(DONE, meets(PlanLimit.LARGE_FOLIO_UNSHARE)));
         // Make the page itself exclusive if possible. Otherwise copy it. If neither applies, do nothing.
         return first(take(new Unshare.Reuse(mm, va)), sequence(noteDifferenceFromLinux, copy, map), DONE);
     }

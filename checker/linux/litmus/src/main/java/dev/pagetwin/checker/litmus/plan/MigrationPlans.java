@@ -65,7 +65,9 @@ final class MigrationPlans {
         return given(m -> {
             Plan whole = migrate(folio, node, ifStays);
             // The pages are listed from m, the state before the split, in which they still form one folio.
-            Plan inPieces = sequence(split(folio, /* order= */ 0), forEach(afterSplit -> m.pagesOf(folio), page -> migrate(page, node, /* ifStays= */ DONE)));
+            Plan inPieces = sequence(
+                    split(folio, /* order= */ 0),
+                    forEach(afterSplit -> m.pagesOf(folio), page -> migrate(page, node, /* ifStays= */ DONE)));
             return Rmap.of(m, folio).isQueuedForSplit(m) ? prefer(inPieces, whole) : prefer(whole, inPieces);
         });
     }
@@ -91,7 +93,8 @@ final class MigrationPlans {
                 first(take(new SoftOffline(page)), sequence(take(new Migrate.Finish(page)), returns("EBUSY"))));
         // Split a large folio first. The split frees a page of zeroes, which then needs no migration. If the migration
         // cannot begin, the call returns EBUSY.
-        return sequence(first(split(page, /* order= */ 0), DONE), when(m -> !m.free(page), first(migration, returns("EBUSY"))));
+        return sequence(
+                first(split(page, /* order= */ 0), DONE), when(m -> !m.free(page), first(migration, returns("EBUSY"))));
     }
 
     /**

@@ -209,7 +209,8 @@ final class Plans {
 
     /** Reports a value as part of the call's outcome, and takes no operation. */
     static Plan show(Remark.Kind kind, Object value) {
-        return (m, choosing) -> List.of(new PlanMove(List.of(new Remark(kind, value.toString())), /* op= */ null, DONE));
+        return (m, choosing) ->
+                List.of(new PlanMove(List.of(new Remark(kind, value.toString())), /* op= */ null, DONE));
     }
 
     /** Ends the whole call with a number, or with the name of an error. */

@@ -189,7 +189,8 @@ public final class ReclaimPlans {
     private static Plan shrinkPartlyDiscarded(Pfn folio) {
         return when(
                 // The folio is still allocated, and the first pass has not moved it to the swap cache.
-                m -> !m.free(folio) && !m.folio(folio).cached(), shrinkDeferredSplit(folio, /* mayEndEarly= */ true));
+                m -> !m.free(folio) && !m.folio(folio).cached(),
+                shrinkDeferredSplit(folio, /* mayEndEarly= */ true));
     }
 
     /**

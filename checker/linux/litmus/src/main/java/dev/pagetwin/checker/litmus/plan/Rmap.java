@@ -164,9 +164,8 @@ record Rmap(Pfn head, int pages) {
             // Each element of order.walks() lists the addresses that one possible walk visits.
             WalkOrder order = WalkOrder.of(m, addresses, address -> ends.test(m, address));
             boolean isLarge = pages > 1;
-            List<Plan> walks = order.walks(isLarge).stream()
-                    .map(walk -> visit(walk, plan))
-                    .toList();
+            List<Plan> walks =
+                    order.walks(isLarge).stream().map(walk -> visit(walk, plan)).toList();
             // The order depends on kernel state that the model lacks, so each possible walk is explored. Within one
             // call, choices with equal keys come out the same. So folios in the same VMAs are walked in the same order.
             return hiddenChoice(List.of(order.vmas(), isLarge), walks);

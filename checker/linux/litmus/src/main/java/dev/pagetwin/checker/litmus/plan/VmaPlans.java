@@ -245,7 +245,8 @@ final class VmaPlans {
         Call toDestination = call.with(Arg.VA, temporary);
         Span temporarySpan = Span.of(toDestination);
         boolean isFree = temporary >= call.destination().end()
-                && temporarySpan.pages().stream().noneMatch(m.mm(temporarySpan.mm()).vmas()::has);
+                && temporarySpan.pages().stream()
+                        .noneMatch(m.mm(temporarySpan.mm()).vmas()::has);
         if (!isFree || call.has(Arg.GROW) || call.has(Arg.DONTUNMAP)) {
             return lacks("this mremap to an overlapping range");
         }

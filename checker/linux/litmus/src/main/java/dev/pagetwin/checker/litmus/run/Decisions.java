@@ -27,7 +27,8 @@ final class Decisions {
      */
     private record Branch(@Nullable Branch parent, int decision, int option, int preemptions, long serial) {}
 
-    private static final Branch ROOT = new Branch(/* parent= */ null, /* decision= */ -1, /* option= */ 0, /* preemptions= */ 0, /* serial= */ 0);
+    private static final Branch ROOT =
+            new Branch(/* parent= */ null, /* decision= */ -1, /* option= */ 0, /* preemptions= */ 0, /* serial= */ 0);
 
     private final Queue<Branch> pending =
             new PriorityQueue<>(Comparator.comparingInt(Branch::preemptions).thenComparingLong(Branch::serial));

@@ -45,6 +45,7 @@ final class GuestSettings {
     private final Call setup;
     /** Makes the plan of each call (the operations that Linux takes for it), with the current folio sizes. */
     private CallPlans plans;
+
     private int swapDevice;
     /** Whether large folios are enabled for shmem. */
     private boolean largeShmem;

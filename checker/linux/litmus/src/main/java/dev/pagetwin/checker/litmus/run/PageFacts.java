@@ -179,7 +179,7 @@ final class PageFacts {
     private static boolean hasBit(long word, int bit) {
         return ((word >> bit) & 1) != 0;
     }
-    
+
     private static String flag(boolean value) {
         return value ? Answer.YES : Answer.NO;
     }

@@ -125,7 +125,7 @@ final class ReleaseChoice implements Choosing {
     private int chooseWithoutPreemption(int options) {
         return decisions.choose(options, /* firstPreempting= */ options);
     }
-    
+
     /** The run's release. The first call chooses it. */
     private LinuxRelease release() {
         if (chosenRelease == null) {

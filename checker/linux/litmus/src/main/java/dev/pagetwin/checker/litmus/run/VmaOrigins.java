@@ -142,11 +142,13 @@ final class VmaOrigins {
             if (vma == null) {
                 continue;
             }
-            boolean startsVma = !Objects.equals(vma, anonymousVmaAt(before, fork.mm(), va - 1)) || isBoundary(before, fork.mm(), va);
+            boolean startsVma = !Objects.equals(vma, anonymousVmaAt(before, fork.mm(), va - 1))
+                    || isBoundary(before, fork.mm(), va);
             if (startsVma) {
                 lastAnonVma++;
             }
-            origins.put(new Address(fork.child(), va), new Origin(lastAnonVma, /* shift= */ 0, /* isInherited= */ true));
+            origins.put(
+                    new Address(fork.child(), va), new Origin(lastAnonVma, /* shift= */ 0, /* isInherited= */ true));
         }
     }
 

@@ -99,7 +99,8 @@ final class FileCalls {
      * hugetlbfs may drop even a private copy, if it gets the VMA's lock ({@code hugetlb_vmdelete_list}).
      */
     private static Page afterPunch(Memory memory, Page page) {
-        boolean isCertainlyCopy = !Sets.any(page.values(), value -> value.anon() == null || Content.ZERO.equals(value.anon()));
+        boolean isCertainlyCopy =
+                !Sets.any(page.values(), value -> value.anon() == null || Content.ZERO.equals(value.anon()));
         boolean survives = isCertainlyCopy && !memory.hugetlb();
         // page.or(values) adds to the values that the page may have.
         Page after = survives ? page : page.or(page.zapped().values());

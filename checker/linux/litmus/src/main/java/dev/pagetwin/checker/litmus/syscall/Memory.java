@@ -181,7 +181,8 @@ public final class Memory {
      */
     Memory writeFile(int offset, int len, UnaryOperator<Content> change) {
         // page.or(values) adds possible values to a page.
-        Memory withPossibleCopies = updateMappers(offset, len, page -> page.vma().shared() ? page : page.or(valuesIfCopied(page)));
+        Memory withPossibleCopies =
+                updateMappers(offset, len, page -> page.vma().shared() ? page : page.or(valuesIfCopied(page)));
         return withPossibleCopies.withFile(offset, len, contents -> Sets.map(contents, change));
     }
 

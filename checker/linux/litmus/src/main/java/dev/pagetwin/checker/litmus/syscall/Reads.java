@@ -103,7 +103,8 @@ final class Reads {
      *
      * @throws Violation if there are none
      */
-    static Set<Content> requireMatching(Set<Content> possible, Call call, int i, Field field, Content seen) throws Violation {
+    static Set<Content> requireMatching(Set<Content> possible, Call call, int i, Field field, Content seen)
+            throws Violation {
         int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
         // Gives the first granule in which a content differs from what was read, or a negative number if it agrees.
         ToIntFunction<Content> mismatch = content -> content.mismatch(seen, field, call.get(Arg.GRANULE), count);

@@ -262,7 +262,12 @@ public final class ThreadAbi {
             }
             String found = seen.result() < 0 ? effectsText(seen.result()) : decoder.apply(call, seen.result());
             throw new Violation(
-                    new Violation.Mismatch(Violation.Kind.WRONG_RESULT, /* page= */ 0, /* granule= */ 0, seen.result(), List.of(expected)),
+                    new Violation.Mismatch(
+                            Violation.Kind.WRONG_RESULT,
+                            /* page= */ 0,
+                            /* granule= */ 0,
+                            seen.result(),
+                            List.of(expected)),
                     "got " + found + ", expected " + decoder.apply(call, expected));
         });
     }

@@ -123,7 +123,12 @@ final class Userfaultfd {
         boolean seesFile = !page.vma().shared() && Sets.any(page.values(), value -> value.anon() == null);
         if (!seesFile && !Faults.mayBeMissing(memory, page)) {
             throw new Violation(
-                    new Violation.Mismatch(Violation.Kind.WRONG_RESULT, /* page= */ i, /* granule= */ 0, /* found= */ i + 1, /* allowed= */ List.of((long) i)),
+                    new Violation.Mismatch(
+                            Violation.Kind.WRONG_RESULT,
+                            /* page= */ i,
+                            /* granule= */ 0,
+                            /* found= */ i + 1,
+                            /* allowed= */ List.of((long) i)),
                     "page " + pageRange.va() + ": was replaced, expected EEXIST");
         }
     }

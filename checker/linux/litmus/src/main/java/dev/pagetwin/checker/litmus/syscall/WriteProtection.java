@@ -94,9 +94,7 @@ final class WriteProtection {
      */
     private static Page protect(Page page, boolean on, boolean skipsEmpty) {
         Page changed = page.or(page.now()).map(value -> value.protect(on));
-        boolean mayBeEmpty = Sets.any(
-                page.now(),
-                value -> !value.writeProtected() && hasNoPrivateData(value));
+        boolean mayBeEmpty = Sets.any(page.now(), value -> !value.writeProtected() && hasNoPrivateData(value));
         return skipsEmpty && mayBeEmpty ? changed.or(Set.of(Value.fresh(page.vma()))) : changed;
     }
 
@@ -116,7 +114,8 @@ final class WriteProtection {
         if (found != min && found != max) {
             List<Long> allowed = LongStream.rangeClosed(min, max).boxed().toList();
             throw new Violation(
-                    new Violation.Mismatch(Violation.Kind.WRONG_RESULT, /* page= */ 0, /* granule= */ 0, found, allowed),
+                    new Violation.Mismatch(
+                            Violation.Kind.WRONG_RESULT, /* page= */ 0, /* granule= */ 0, found, allowed),
                     "write-protected pages: found " + Errno.text(found) + ", expected " + min
                             + (min < max ? " to " + max : ""));
         }
@@ -134,9 +133,7 @@ final class WriteProtection {
     private static Memory reportsWrites(Memory memory, Call call, Observation seen) throws Violation {
         long written = IntStream.range(0, call.len())
                 .mapToObj(i -> memory.page(call.range().page(i)).now())
-                .filter(values -> !Sets.any(
-                        values,
-                        value -> value.writeProtected() || hasNoPrivateData(value)))
+                .filter(values -> !Sets.any(values, value -> value.writeProtected() || hasNoPrivateData(value)))
                 .count();
         long leastResult = seen.mayFail() ? 0 : written;
         // Rule.returns reports the mismatch.
@@ -147,7 +144,7 @@ final class WriteProtection {
     private static boolean hasNoPrivateData(Value value) {
         return value.anon() == null || Content.ZERO.equals(value.anon());
     }
-    
+
     private static long pagesThatMayBe(boolean writeProtected, Memory memory, Range range) {
         return IntStream.range(0, range.len())
                 .filter(i ->

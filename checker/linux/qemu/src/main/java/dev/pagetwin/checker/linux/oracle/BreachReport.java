@@ -104,7 +104,8 @@ public final class BreachReport {
         BreachReport report = new BreachReport(breach, origins, symbols);
         MmuTrace.Origin storeOrigin = origins.apply(breach.store());
         MmuEvent other = breach.other();
-        int otherCall = other == null ? storeOrigin.call() : origins.apply(other).call();
+        int otherCall =
+                other == null ? storeOrigin.call() : origins.apply(other).call();
         // The failure belongs to the later of the two events' calls. The call number 0 means that an event lies outside
         // the program's calls. If either number is 0, the call of the second event, otherCall, counts.
         boolean isOutsideCalls = otherCall == 0 || storeOrigin.call() == 0;
@@ -137,7 +138,8 @@ public final class BreachReport {
                         + origins.apply(breach.store()).bbmLevel();
             case BLOCK_FLUSHED_BEFORE_SET -> "a contiguous block is set again, and not flushed, while " + staleClause;
             case NO_STALE_TRANSLATION ->
-                (breach.other() instanceof MmuEvent.Idle ? "a thread sleeps while " : "the call returns while ") + staleClause;
+                (breach.other() instanceof MmuEvent.Idle ? "a thread sleeps while " : "the call returns while ")
+                        + staleClause;
             case OWED_FLUSH_IS_AWAITED -> "another thread's call revokes access, and returns while " + staleClause;
             case NO_REUSE_BEFORE_FLUSH -> "a frame is reused while " + staleClause;
             // A "plain" store is not an atomic exchange, so it loses a dirty bit that hardware has just set.
@@ -194,11 +196,7 @@ public final class BreachReport {
             // A second store has come too early. The old translation can still be in a TLB only if a flush has fallen
             // short.
             Descriptor staleEntry = shortfall == null ? null : store.was();
-            addEvent(
-                    second,
-                    describe(second),
-                    describeEntry(second.now()),
-                    describeTlb(staleEntry, second.now()));
+            addEvent(second, describe(second), describeEntry(second.now()), describeTlb(staleEntry, second.now()));
         } else if (breach.rule() != MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
             // The tags are written only after the frame is mapped. For BARRIER_AFTER_TAGS they are written before the
             // store, and addEventBeforeStore() has added that event.

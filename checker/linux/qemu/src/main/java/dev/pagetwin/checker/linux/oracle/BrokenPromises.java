@@ -39,7 +39,8 @@ public final class BrokenPromises {
                 failing.add(simplify(runner, outcome, symptom));
             }
             int failingIndex = outcome.judged(); // all calls before it have passed
-            List<Call> laterCalls = program.calls().subList(failingIndex + 1, program.calls().size());
+            List<Call> laterCalls =
+                    program.calls().subList(failingIndex + 1, program.calls().size());
             outcome = runner.run(new Program(program.setup(), laterCalls));
         }
         if (outcome.failure() != null) {

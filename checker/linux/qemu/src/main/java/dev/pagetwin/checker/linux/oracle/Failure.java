@@ -60,7 +60,17 @@ public record Failure(
             String detail,
             Violation.@Nullable Mismatch mismatch,
             long amount) {
-        this(kind, subject, call, message, detail, mismatch, amount, /* raceStacks= */ List.of(), /* rule= */ "", /* counterFile= */ null);
+        this(
+                kind,
+                subject,
+                call,
+                message,
+                detail,
+                mismatch,
+                amount,
+                /* raceStacks= */ List.of(),
+                /* rule= */ "",
+                /* counterFile= */ null);
     }
 
     /**
@@ -182,13 +192,30 @@ public record Failure(
 
     /** A failure that may name a broken rule, and has no wrong value, amount, stacks of races or counter file. */
     private static Failure withRule(Kind kind, String subject, int call, String message, String detail, String rule) {
-        return new Failure(kind, subject, call, message, detail, /* mismatch= */ null, /* amount= */ 0, /* raceStacks= */ List.of(), rule, /* counterFile= */ null);
+        return new Failure(
+                kind,
+                subject,
+                call,
+                message,
+                detail,
+                /* mismatch= */ null,
+                /* amount= */ 0,
+                /* raceStacks= */ List.of(),
+                rule,
+                /* counterFile= */ null);
     }
 
     /** The failure of a call that tests a promise. */
     static Failure breaking(Promise promise, Violation violation, int call) {
         String message = violation.getMessage() + ". The promise: " + promise.text();
-        return new Failure(Kind.BROKEN_PROMISE, promise.name(), call, message, /* detail= */ "", violation.mismatch(), /* amount= */ 0);
+        return new Failure(
+                Kind.BROKEN_PROMISE,
+                promise.name(),
+                call,
+                message,
+                /* detail= */ "",
+                violation.mismatch(),
+                /* amount= */ 0);
     }
 
     /**
@@ -197,7 +224,14 @@ public record Failure(
     static Failure of(Violation violation, int call, String remark) {
         // Each Violation.Kind has a Kind of the same name.
         Kind kind = Kind.valueOf(violation.mismatch().kind().name());
-        return new Failure(kind, /* subject= */ "", call, violation.getMessage() + remark, /* detail= */ "", violation.mismatch(), /* amount= */ 0);
+        return new Failure(
+                kind,
+                /* subject= */ "",
+                call,
+                violation.getMessage() + remark,
+                /* detail= */ "",
+                violation.mismatch(),
+                /* amount= */ 0);
     }
 
     /**
@@ -285,7 +319,17 @@ public record Failure(
 
     /** Returns a copy without a call number, for a crash that came while the leak check repeated the program. */
     Failure withoutCallNumber() {
-        return new Failure(kind, subject, /* call= */ 0, message, detail, /* mismatch= */ null, amount, /* raceStacks= */ List.of(), rule, counterFile);
+        return new Failure(
+                kind,
+                subject,
+                /* call= */ 0,
+                message,
+                detail,
+                /* mismatch= */ null,
+                amount,
+                /* raceStacks= */ List.of(),
+                rule,
+                counterFile);
     }
 
     /**
@@ -295,7 +339,17 @@ public record Failure(
      */
     Failure whileReading(String path) {
         String text = message + WHILE_READING + path;
-        return new Failure(kind, subject, call, text, detail, mismatch, amount, /* raceStacks= */ List.of(), rule, safePathOrNull(path));
+        return new Failure(
+                kind,
+                subject,
+                call,
+                text,
+                detail,
+                mismatch,
+                amount,
+                /* raceStacks= */ List.of(),
+                rule,
+                safePathOrNull(path));
     }
 
     /** Reads the {@link #counterFile} from the message in a counterexample file; null if it names none. */

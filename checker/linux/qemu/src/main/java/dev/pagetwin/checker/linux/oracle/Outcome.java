@@ -47,11 +47,25 @@ public record Outcome(
         Monitoring monitoring = Monitoring.of(program.calls(), trace).plus(judge.checksMade());
         Failure invariant = monitoring.invariants().failure();
         if (invariant == null || ofCalls.failure() != null) {
-            return new Outcome(program, trace, ofCalls.judged, ofCalls.failures, ofCalls.abandoned, monitoring, /* impliedLeaks= */ List.of());
+            return new Outcome(
+                    program,
+                    trace,
+                    ofCalls.judged,
+                    ofCalls.failures,
+                    ofCalls.abandoned,
+                    monitoring,
+                    /* impliedLeaks= */ List.of());
         }
         // Only the calls before the broken invariant count as judged.
         int passed = Math.min(ofCalls.judged, invariant.call() - 1);
-        return new Outcome(program, trace, passed, List.of(invariant), /* abandoned= */ null, monitoring, /* impliedLeaks= */ List.of());
+        return new Outcome(
+                program,
+                trace,
+                passed,
+                List.of(invariant),
+                /* abandoned= */ null,
+                monitoring,
+                /* impliedLeaks= */ List.of());
     }
 
     /**
@@ -99,7 +113,14 @@ public record Outcome(
 
     /** Returns this outcome with one failure in place of its own. */
     public Outcome failing(Failure failure) {
-        return new Outcome(program, trace, judged, List.of(failure), /* abandoned= */ null, monitoring, /* impliedLeaks= */ List.of());
+        return new Outcome(
+                program,
+                trace,
+                judged,
+                List.of(failure),
+                /* abandoned= */ null,
+                monitoring,
+                /* impliedLeaks= */ List.of());
     }
 
     /** Returns this outcome with further failures after its own. */

@@ -44,7 +44,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class ProgramMonitor {
     private static final int MEGABYTE = 1 << 20;
-    
+
     /** The limit on the program's output and on the kernel's log, in characters. */
     private static final int MAX_OUTPUT = 4 * MEGABYTE;
 

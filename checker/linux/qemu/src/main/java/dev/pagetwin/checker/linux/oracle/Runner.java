@@ -379,7 +379,8 @@ public final class Runner implements AutoCloseable {
         Failure wrongValue = outcome.failure();
         boolean stopped = trace.end() == Trace.End.STALLED || trace.end() == Trace.End.PANICKED;
         int judgedCalls = outcome.judged();
-        boolean stoppedInCall = stopped && wrongValue == null && judgedCalls < program.calls().size();
+        boolean stoppedInCall =
+                stopped && wrongValue == null && judgedCalls < program.calls().size();
         // If the kernel has stopped in the middle of the program, blame the first call that has no result.
         int crashingCall = stoppedInCall ? judgedCalls + 1 : NO_CALL;
         Failure crash = findCrashOrBreach(trace, crashingCall, outcome.monitoring());

@@ -66,7 +66,20 @@ final class StateAbstraction {
         int vas = Math.max(frames, guest.mappings().size());
         // Only the numbers of addresses, frames, slots and file offsets matter. All other bounds are minimal.
         int fileOffsets = frames + slots;
-        Bounds bounds = new Bounds(/* mms= */ 1, vas, frames, slots, /* granules= */ 1, /* tags= */ 1, /* data= */ 1, Profile.DEFAULT, fileOffsets, /* order= */ 0, /* devices= */ 1, /* cont= */ 0, /* regions= */ List.of());
+        Bounds bounds = new Bounds(
+                /* mms= */ 1,
+                vas,
+                frames,
+                slots,
+                /* granules= */ 1,
+                /* tags= */ 1,
+                /* data= */ 1,
+                Profile.DEFAULT,
+                fileOffsets,
+                /* order= */ 0,
+                /* devices= */ 1,
+                /* cont= */ 0,
+                /* regions= */ List.of());
         StateAbstraction state = new StateAbstraction(guest, Machine.boot(bounds));
         for (int i = 0; i < guest.frames().size(); i++) {
             state.addFrame(Pfn.of(i), guest.frames().get(i));
@@ -89,7 +102,15 @@ final class StateAbstraction {
         int pages = 2;
         int folios = mapping.blockFolios();
         int folioOrder = pages - folios; // one folio of order 1, or two folios of order 0
-        Bounds bounds = new Bounds(/* mms= */ 1, /* vas= */ pages, pages, /* slots= */ pages, /* granules= */ 1, /* tags= */ 1, /* data= */ 1, Profile.DEFAULT);
+        Bounds bounds = new Bounds(
+                /* mms= */ 1,
+                /* vas= */ pages,
+                pages,
+                /* slots= */ pages,
+                /* granules= */ 1,
+                /* tags= */ 1,
+                /* data= */ 1,
+                Profile.DEFAULT);
         Machine machine = Machine.boot(bounds.withOrder(1));
         for (int i = 0; i < pages; i++) {
             if (i < folios) {

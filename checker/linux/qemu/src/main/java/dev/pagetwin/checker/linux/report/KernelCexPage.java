@@ -70,7 +70,9 @@ public final class KernelCexPage {
      * @throws IllegalArgumentException if the specification does not define a call of the program
      */
     public static String html(KernelCex cex) {
-        return html(cex, /* patch= */ "",
+        return html(
+                cex,
+                /* patch= */ "",
                 StateTable.unread("No page was read, since no kernel ran. To see PTEs, folios, swap slots"
                         + " and saved tags, replay the file with --html DIR."));
     }

@@ -186,7 +186,9 @@ public record KernelReport(
      */
     public RunResult brief() {
         List<Note> majorNotes = notes.stream().filter(Note::isInBriefForm).toList();
-        return new KernelReport(patch, tests, compared, caveats, coverage, /* search= */ null, majorNotes, counters, passed).listed();
+        return new KernelReport(
+                        patch, tests, compared, caveats, coverage, /* search= */ null, majorNotes, counters, passed)
+                .listed();
     }
 
     /**

@@ -479,7 +479,8 @@ public final class KernelSummary {
             }
             if (result.end() == ReplayEnd.NOT_APPLICABLE) {
                 unreplayableCount++;
-                skippedByReason.computeIfAbsent(result.message(), unused -> new ArrayList<>())
+                skippedByReason
+                        .computeIfAbsent(result.message(), unused -> new ArrayList<>())
                         .add(Directories.name(Path.of(result.name())));
             }
         }
@@ -532,7 +533,8 @@ public final class KernelSummary {
         TestResult coverageResult = VerdictTable.judge(new LineCoverage(gate, report));
         line(Topic.COVERAGE, report.summary() + (interrupted ? "; the run was interrupted" : ""));
         coverage = report;
-        boolean passes = coverageResult.verdict() == Verdict.PASS && results.stream().noneMatch(TestResult::isNewFailure);
+        boolean passes =
+                coverageResult.verdict() == Verdict.PASS && results.stream().noneMatch(TestResult::isNewFailure);
         describeUntestedLines(report, passes, interrupted);
         return interrupted
                 ? results

@@ -100,7 +100,10 @@ public final class Matrix {
             cells.add(textIndex(differences.getOrDefault(keyOf(transition), "")));
         }
         List<String> stepsAfterStart = path.subList(path.size() - state.depth(), path.size());
-        return new StateJson(state.start().toString(), String.join("\n", path), stepsAfterStart,
+        return new StateJson(
+                state.start().toString(),
+                String.join("\n", path),
+                stepsAfterStart,
                 pages.getOrDefault(state, List.of()).stream()
                         .map(Object::toString)
                         .distinct()

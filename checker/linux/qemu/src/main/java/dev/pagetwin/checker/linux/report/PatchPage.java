@@ -192,7 +192,8 @@ public record PatchPage(
             rows.add(addedRow(coverage, line, after));
         }
         // In a hunk that only deletes code, a line that is not deleted belongs to the surrounding code.
-        boolean measuresSurroundings = coverage.deletion() && coverage.lines().stream().anyMatch(line -> !line.deleted());
+        boolean measuresSurroundings =
+                coverage.deletion() && coverage.lines().stream().anyMatch(line -> !line.deleted());
         if (measuresSurroundings) {
             // The deleted lines were not measured on the unpatched kernel, so show the coverage of the code around
             // them.
@@ -234,7 +235,8 @@ public record PatchPage(
 
     /** A line of a file, after its coverage label, its number and its sign in the diff. */
     private static DiffRow row(String style, String label, int line, String sign, List<String> file) {
-        return new DiffRow(style, /* anchor= */ "", "%-9s %5d %s%s".formatted(label, line, sign, expandTabs(file.get(line - 1))));
+        return new DiffRow(
+                style, /* anchor= */ "", "%-9s %5d %s%s".formatted(label, line, sign, expandTabs(file.get(line - 1))));
     }
 
     /** Splits a file into lines. Its text has one character for each byte, and is decoded as UTF-8 first. */

@@ -78,7 +78,8 @@ public record PatchReport(Series series, RunContext context) {
             }
         }
         // patchesThatRan() numbers the patches from 1, and index() from 0.
-        Predicate<HunkCoverage> isOfCulprit = hunk -> hunk.patchesThatRan(series).contains(culprit.index() + 1);
+        Predicate<HunkCoverage> isOfCulprit =
+                hunk -> hunk.patchesThatRan(series).contains(culprit.index() + 1);
         return atLine(withLines(test, lines), cex.finding().failure().title(), ran.suspect(), isOfCulprit);
     }
 

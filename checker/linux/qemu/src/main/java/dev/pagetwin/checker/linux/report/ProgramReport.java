@@ -163,7 +163,8 @@ public record ProgramReport(String name, ProgramJudge judged) {
             return Optional.empty();
         }
         long gibibytes = (1L << bits) / BYTES_PER_GIB;
-        return Optional.of("programs have " + gibibytes
+        return Optional.of(
+                "programs have " + gibibytes
                         + " GiB of address space, and mmap returns ENOMEM beyond that; for more, use --config FILE with CONFIG_ARM64_VA_BITS_48=y");
     }
 

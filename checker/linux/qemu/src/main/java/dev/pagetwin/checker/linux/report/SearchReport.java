@@ -101,10 +101,7 @@ public record SearchReport(
                     summary,
                     transitions.stream().filter(Comparison::needsComparison).count(),
                     "transitions with a difference that was not confirmed");
-            noteLeftOut(
-                    summary,
-                    timingDependent,
-                    "transitions whose differences depend on timing or on page frames");
+            noteLeftOut(summary, timingDependent, "transitions whose differences depend on timing or on page frames");
         }
 
         Supplier<Record> json = json(transitions, stateCount, behaviourChanges);
@@ -119,7 +116,8 @@ public record SearchReport(
     }
 
     /** Returns a supplier of the search's part of the JSON report. It runs late, when the culprits are known. */
-    private Supplier<Record> json(List<Transition> transitions, long stateCount, @Nullable List<ReportedChange> changes) {
+    private Supplier<Record> json(
+            List<Transition> transitions, long stateCount, @Nullable List<ReportedChange> changes) {
         return () -> new Document(
                 rows.stream().map(StrategyJson::of).toList(),
                 stateCount,
@@ -203,11 +201,13 @@ public record SearchReport(
      */
     private void describePatchTransitions(KernelSummary summary, List<Transition> patchTransitions) {
         long paths = countPaths(patchTransitions.stream());
-        long comparedPaths = countPaths(patchTransitions.stream().filter(transition -> transition.result() == Result.COMPARED));
+        long comparedPaths =
+                countPaths(patchTransitions.stream().filter(transition -> transition.result() == Result.COMPARED));
         summary.line(
                 Topic.TESTED,
-                Phrases.count(patchTransitions.size(), "transition") + " ran the patch, on " + Phrases.count(paths, "path") + "; "
-                        + withCommas(count(patchTransitions, Result.COMPARED)) + " compared in full");
+                Phrases.count(patchTransitions.size(), "transition") + " ran the patch, on "
+                        + Phrases.count(paths, "path") + "; " + withCommas(count(patchTransitions, Result.COMPARED))
+                        + " compared in full");
         noteLeftOut(summary, paths - comparedPaths, "paths that were not compared with the base");
 
         // This set has two elements for a branch that went both ways, and one for any other branch. So its size minus
@@ -257,7 +257,10 @@ public record SearchReport(
 
     /** The number of different paths through the patch that these transitions took. */
     private static long countPaths(Stream<Transition> patchTransitions) {
-        return patchTransitions.map(transition -> transition.reach().path()).distinct().count();
+        return patchTransitions
+                .map(transition -> transition.reach().path())
+                .distinct()
+                .count();
     }
 
     /**

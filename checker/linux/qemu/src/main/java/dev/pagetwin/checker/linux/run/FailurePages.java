@@ -131,7 +131,11 @@ public record FailurePages(KernelRun run) {
             // layout. The table then gives the reason.
             withoutLayout.close();
             return StateTable.read(
-                    finding, savedAfter, new ShownKernel(withoutLayout, String.valueOf(e.getMessage())), /* base= */ null, stop);
+                    finding,
+                    savedAfter,
+                    new ShownKernel(withoutLayout, String.valueOf(e.getMessage())),
+                    /* base= */ null,
+                    stop);
         }
         try (Runner runner = new Runner(vmWithLayout)) {
             return StateTable.read(finding, savedAfter, ShownKernel.of(runner, vmWithLayout), /* base= */ null, stop);

@@ -97,7 +97,12 @@ public final class KernelComparison implements OpenKernel {
                 .add(name, table));
         try {
             KernelRun.run(
-                    target, guests.runner(target.vm()), /* base= */ null, namedContext, summary, run -> tests.run(run, /* built= */ null, /* share= */ 1));
+                    target,
+                    guests.runner(target.vm()),
+                    /* base= */ null,
+                    namedContext,
+                    summary,
+                    run -> tests.run(run, /* built= */ null, /* share= */ 1));
         } finally {
             guests.release();
         }

@@ -162,8 +162,8 @@ public final class KernelReplay {
         run.releaseVms();
         String patchedValue = Change.valueOn(runner.image(), change);
         String baseValue = base == null ? patchedValue : Change.valueOn(base.image(), change);
-        ReplayedChange evidence =
-                new ReplayedChange(input.name(), change.failure(), patchedValue, baseValue, /* hasBase= */ base != null, strict);
+        ReplayedChange evidence = new ReplayedChange(
+                input.name(), change.failure(), patchedValue, baseValue, /* hasBase= */ base != null, strict);
         TestResult test = VerdictTable.judge(evidence).withDetail(evidence.endedEarly() ? "" : listing);
         if (evidence.differs()) {
             summary.addComparison(List.of(test), strict);

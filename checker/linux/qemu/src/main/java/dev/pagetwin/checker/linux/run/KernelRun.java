@@ -357,7 +357,8 @@ public record KernelRun(
             return null;
         }
         // The base takes the place of the tested kernel, and the patched kernel acts as its base.
-        Judge reversed = new Judge(unpatched, features, runner, /* changedCode= */ new BitSet(), baseline, context.stop());
+        Judge reversed =
+                new Judge(unpatched, features, runner, /* changedCode= */ new BitSet(), baseline, context.stop());
         if (reversed.judge(baseFailure, /* shrink= */ true) instanceof Judgement.New fixed
                 && fixed.finding().completesAlikeOn(runner, unpatched)) {
             return fixed.finding();
@@ -378,7 +379,7 @@ public record KernelRun(
         return reported.stream().anyMatch(bug -> bug.finding().failure().sameAs(baseFailure.failure()))
                 || baseFailure.repeatedOn(runner) != null;
     }
-    
+
     /** Returns the bug for a judged failure that was seen once. */
     Bug asBug(Finding finding, Judgement judgement) {
         // harmsBase() says whether the programs may show a security bug of the base, and so must be kept private.

@@ -156,8 +156,8 @@ public final class KernelSearch {
                 .map(KernelFunction::name)
                 .toList());
         this.campaign = new Campaign(target.vm(), baseVm, run.features(), patch);
-        this.kernels =
-                new Kernels(run.features(), patch, run.runner().image(), baseRunner == null ? null : baseRunner.image());
+        this.kernels = new Kernels(
+                run.features(), patch, run.runner().image(), baseRunner == null ? null : baseRunner.image());
         this.validStarts = new StartStates(run.features());
 
         Path resume = target.search().resume();
@@ -362,7 +362,11 @@ public final class KernelSearch {
     public void explore(ExploreRequest request, ChangeResults.Policy policy) {
         List<StartState> starts = request.starts(validStarts, new Dice(seed));
         SearchPlan plan = new SearchPlan(
-                new Corpus(kernels, /* indexing= */ false), starts, /* seeds= */ List.of(), /* counterexamples= */ List.of(), new Dice(seed));
+                new Corpus(kernels, /* indexing= */ false),
+                starts,
+                /* seeds= */ List.of(),
+                /* counterexamples= */ List.of(),
+                new Dice(seed));
         Search search = openEngine(plan, plan.forExplore(request.depth()), /* stepsAlone= */ 0);
         runAndReport(
                 search,

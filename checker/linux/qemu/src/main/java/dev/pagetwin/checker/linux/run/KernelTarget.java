@@ -40,7 +40,8 @@ public record KernelTarget(
 
     @Override
     public RunResult check(UserTests tests, RunContext context) {
-        Consumer<KernelRun> command = run -> tests.runThenSearch(run, /* built= */ null, () -> new KernelSearch(run).check(/* tree= */ null));
+        Consumer<KernelRun> command =
+                run -> tests.runThenSearch(run, /* built= */ null, () -> new KernelSearch(run).check(/* tree= */ null));
         return runInNewGuests(context, command, /* passMessage= */ "").written(context, verbose);
     }
 
@@ -76,7 +77,8 @@ public record KernelTarget(
     public RunResult replay(List<Path> files, DebugRequest debug, RunContext context) {
         List<KernelInput> inputs = files.stream().map(KernelInputs::read).toList();
         debug.check(inputs);
-        Consumer<KernelRun> command = run -> new KernelReplay(run).replay(inputs, /* strict= */ false, new Debugger(run, debug, /* built= */ null));
+        Consumer<KernelRun> command = run ->
+                new KernelReplay(run).replay(inputs, /* strict= */ false, new Debugger(run, debug, /* built= */ null));
         return runInNewGuests(context, command, /* passMessage= */ "").listed();
     }
 

@@ -85,7 +85,8 @@ final class LitmusRun {
             if (watchesBase) {
                 for (JobResult.Failed failed : result.failures()) {
                     // ours() has the failures of the kernel that the sweep runs on, which here is the base.
-                    triage.failsOnBase(new Finding(failed.program(), failed.ours().get(0)));
+                    triage.failsOnBase(
+                            new Finding(failed.program(), failed.ours().get(0)));
                 }
             } else {
                 triage.judge(test.name(), result.failures());

@@ -73,7 +73,7 @@ public final class Selftests {
     private static boolean createsFileOf(UserProgram program, Series.FileChange change) {
         return change.before().isEmpty() && program.file().equals(Path.of(change.path()));
     }
-    
+
     private void add(UserProgram program, Series.FileChange change) {
         if (OTHER_ARCHITECTURE.matcher(change.path()).find()) {
             skip(program, "for another architecture");

@@ -193,7 +193,9 @@ public final class DifferingStates {
      * its pages agree. A wrong flag of a VMA, for example, may reach the pages only with a later call.
      */
     void addFirstOfObservable(State state) {
-        enqueue(new DifferingState(state, /* differing= */ List.of(), /* calls= */ 0, /* isFirst= */ true), /* penalty= */ 0);
+        enqueue(
+                new DifferingState(state, /* differing= */ List.of(), /* calls= */ 0, /* isFirst= */ true),
+                /* penalty= */ 0);
     }
 
     /** Queues a state for a turn, unless it has been queued before. */

@@ -61,7 +61,8 @@ public record PreemptionPoints(
         IntUnaryOperator toDelay = time -> Math.max(0, Math.min(Arg.DELAY.max(), time - latency));
         Profile recorded = Objects.requireNonNullElse(
                 profileWithAccesses(runner.image(), new Program(setup.with(Arg.CPUS, 1), earlier), call), real);
-        NavigableMap<Integer, List<Integer>> accesses = accesses(recorded, real, toDelay, /* twoCpus= */ setup.has(Arg.CPUS));
+        NavigableMap<Integer, List<Integer>> accesses =
+                accesses(recorded, real, toDelay, /* twoCpus= */ setup.has(Arg.CPUS));
         // The footprint is the list of recorded accesses. If the call is a load or store that does not enter the
         // kernel, there is nothing to record, so nothing is missing.
         boolean complete = recorded.footprint().complete()

@@ -157,7 +157,8 @@ public final class Subject {
             boolean readsCounters = !withCounterReads.equals(path);
             if (readsCounters) {
                 outcome = resume(path, withCounterReads);
-                countersBefore = Behaviour.of(withCounterReads, outcome.trace(), callNumber, /* startCounters= */ Map.of())
+                countersBefore = Behaviour.of(
+                                withCounterReads, outcome.trace(), callNumber, /* startCounters= */ Map.of())
                         .counters();
             }
         }

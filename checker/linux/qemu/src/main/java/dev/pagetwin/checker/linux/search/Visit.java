@@ -245,8 +245,7 @@ public final class Visit {
         Reach reach = Reach.of(worker.kernels().patch(), code, trace.branches());
         int steps = (int) (trace.instructions() / SearchBudget.STEP_INSTRUCTIONS);
         // MISSED_PATCH is only a placeholder. The caller sets the real result.
-        Transition transition =
-                unobservedTransition(state, move, after.program(), reach, steps, Result.MISSED_PATCH);
+        Transition transition = unobservedTransition(state, move, after.program(), reach, steps, Result.MISSED_PATCH);
         return new MadeCall(transition, after, outcome, code);
     }
 
@@ -303,7 +302,14 @@ public final class Visit {
 
         Result result = judgeWithBaseIf(needsVerdictOfBase, ours);
         Transition transition = new Transition(
-                state, unjudged.move(), unjudged.program(), reach, unjudged.steps(), result, pages, /* differences= */ List.of());
+                state,
+                unjudged.move(),
+                unjudged.program(),
+                reach,
+                unjudged.steps(),
+                result,
+                pages,
+                /* differences= */ List.of());
         add(transition, call.code, needsKey ? call.after.key(pages) : NO_KEY);
         if (theirs != null && result == Result.PASSED && theirs.paused()) {
             addPageDifference(transition, call.after, ours, theirs);

@@ -45,6 +45,7 @@ public final class Worker implements Stop {
 
     /** The cache of {@link #latency}. */
     private final Map<Integer, Integer> latencyByCpuCount = new HashMap<>();
+
     private JobResult result = JobResult.empty();
     /** The current job's view of the kernel under test. */
     private Subject tested;
@@ -180,8 +181,10 @@ public final class Worker implements Stop {
     public void report(List<Program> earlier, Outcome ours, @Nullable Outcome theirs) {
         Failure baseFailure = theirs == null ? null : theirs.failure();
         if (ours.failure() != null || baseFailure != null) {
-            Finding findingOnBase = theirs == null || baseFailure == null ? null : new Finding(theirs.program(), baseFailure);
-            result.failures().add(new JobResult.Failed(List.copyOf(earlier), ours.program(), ours.failures(), findingOnBase));
+            Finding findingOnBase =
+                    theirs == null || baseFailure == null ? null : new Finding(theirs.program(), baseFailure);
+            result.failures()
+                    .add(new JobResult.Failed(List.copyOf(earlier), ours.program(), ours.failures(), findingOnBase));
         }
     }
 

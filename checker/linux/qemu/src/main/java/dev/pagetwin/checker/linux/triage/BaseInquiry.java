@@ -356,8 +356,8 @@ final class BaseInquiry {
         // To clear a failure that depends on timing, one last sweep must also vary the timing of each nearby program.
         // That sweep is worth running only if the sweeps so far have left no other reason to keep the failure private.
         if (dependsOnTiming && isWorthClearing() && isCleared()) {
-            Finding failingWhenRetimed =
-                    boundedSweep(Question.NEARBY_TIMING, CLEARING_BUDGET, nearbyVariants(), this::baseHasBugWhenRetimed);
+            Finding failingWhenRetimed = boundedSweep(
+                    Question.NEARBY_TIMING, CLEARING_BUDGET, nearbyVariants(), this::baseHasBugWhenRetimed);
             if (failingWhenRetimed != null) {
                 return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
             }

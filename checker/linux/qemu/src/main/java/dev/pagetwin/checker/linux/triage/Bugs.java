@@ -132,7 +132,8 @@ public final class Bugs {
                 return seenAgain(old);
             }
         }
-        Bug bug = new Bug(signature, judgement, /* count= */ 1, judge.harmsBase(judgement.finding()), result.attempts());
+        Bug bug =
+                new Bug(signature, judgement, /* count= */ 1, judge.harmsBase(judgement.finding()), result.attempts());
         bugs.add(bug);
         listener.found(bug);
         return bug;

@@ -23,7 +23,7 @@ class SchedulerTest {
     private static final Source ENDLESS =
             () -> worker -> worker.count(Counter.STEPS, SearchBudget.STEPS_PER_JOB - SearchBudget.JOB_OVERHEAD);
 
-    private record Surroundings(long triage, boolean more, boolean requested) implements Scheduler.Listener {
+    private record Surroundings(long triage, boolean more, boolean shouldStop) implements Scheduler.Listener {
         @Override
         public long take(Strategy strategy, JobResult result) {
             return triage;

@@ -71,7 +71,7 @@ final class InsertedSteps {
     private static boolean isAllowed(Op op, Machine machine) {
         return op.guard(machine) == null;
     }
-    
+
     /** Tries each candidate operation at each position. */
     private boolean tryInsertions(ShortestRun best, List<Op> rest) {
         boolean accepted = false;

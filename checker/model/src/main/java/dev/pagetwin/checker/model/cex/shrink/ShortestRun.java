@@ -29,9 +29,11 @@ final class ShortestRun {
 
     /** Runs a list of steps. */
     private final Trial trial;
+
     private final FailureIdentity wantedFailure;
     /** Rates how simple steps are, for the {@link Measure}. */
     private final Simplicity simplicity;
+
     private final ShrinkBudget budget;
 
     /** Candidates that were not accepted, so that they are not run again. */
@@ -90,7 +92,7 @@ final class ShortestRun {
     private static boolean hasWantedFailure(FailureIdentity wanted, Run run) {
         return wanted.keeps(run.divergence());
     }
-    
+
     private void dropRejectedStepsOfBestRun() {
         Run stripped = dropRejectedSteps(run);
         if (stripped != run) {

@@ -86,6 +86,7 @@ public final class SizeShrinker {
 
     /** What is compared with the specification after each step. */
     private final Compare compare;
+
     private final FailureIdentity wantedFailure;
     private final Predicate<Op> allowed;
     private final Stop stop;
@@ -233,7 +234,9 @@ public final class SizeShrinker {
     private void dropGroups(Function<SizedRun, int[]> grouping, int maxChunks) {
         int[] groupOfStep = grouping.apply(best);
         int groups = StepGroupings.count(groupOfStep);
-        for (int groupsPerChunk = (groups + 1) / 2; groupsPerChunk >= 1 && groups / groupsPerChunk <= maxChunks; groupsPerChunk /= 2) {
+        for (int groupsPerChunk = (groups + 1) / 2;
+                groupsPerChunk >= 1 && groups / groupsPerChunk <= maxChunks;
+                groupsPerChunk /= 2) {
             int end = groups;
             while (end > 0 && workLeft > 0) {
                 int start = end - groupsPerChunk;

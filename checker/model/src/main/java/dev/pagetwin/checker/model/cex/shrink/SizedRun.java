@@ -56,7 +56,8 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
                     : original;
             boolean hasValueForEachArgument = true;
             for (OpKind.Arg arg : Ops.kindOf(op).args()) {
-                int domainSize = domains.computeIfAbsent(arg, key -> key.domain(other)).size();
+                int domainSize =
+                        domains.computeIfAbsent(arg, key -> key.domain(other)).size();
                 int nonNullValues = domainSize - (arg.nullable() ? 1 : 0);
                 hasValueForEachArgument &= nonNullValues > 0;
             }

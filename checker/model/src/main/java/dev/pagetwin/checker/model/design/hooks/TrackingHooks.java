@@ -196,7 +196,9 @@ public final class TrackingHooks extends MteSwapTags {
 
     @Override
     public void swapCacheRead(int slot, int pfn) {
-        require(readFromDevice.get(slot) && allocated.get(pfn), "swapCacheRead without swapSlotRead, or into a free frame");
+        require(
+                readFromDevice.get(slot) && allocated.get(pfn),
+                "swapCacheRead without swapSlotRead, or into a free frame");
         onlyOnDevice.clear(slot);
     }
 

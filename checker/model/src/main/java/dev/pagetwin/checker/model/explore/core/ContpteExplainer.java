@@ -126,7 +126,8 @@ public final class ContpteExplainer {
             kernelPtes.put(address, now);
         }
         pendingWrites.add(new Write(address, pteOrNull(written.was()), now));
-        boolean isBlockIncomplete = pendingWrites.get(0).isOfFoldedBlock() && pendingWrites.size() < translator.blockSize();
+        boolean isBlockIncomplete =
+                pendingWrites.get(0).isOfFoldedBlock() && pendingWrites.size() < translator.blockSize();
         if (isBlockIncomplete) {
             return true;
         }

@@ -22,6 +22,7 @@ public final class StorageExplainer {
     private final DynamicTagStorage core;
     /** The state after the transition, which the steps must reach. */
     private final DynamicTagStorage goal;
+
     private final Consumer<String> takenSteps;
 
     private StorageExplainer(DynamicTagStorage before, DynamicTagStorage goal, Consumer<String> takenSteps) {

@@ -114,6 +114,7 @@ public final class SwapStates {
     private static boolean hasDirtyPte(Machine m, Pfn page) {
         return m.entries(Pte.Present.class, pte -> pte.dirty() && pte.page().equals(page)) > 0;
     }
+
     private static int tagOf(Page page) {
         return page.tagged() ? page.tags().get(0) : TaggedSwap.UNTAGGED;
     }

@@ -102,10 +102,10 @@ final class Expansion implements Sink {
     }
 
     /** Expands a chunk, and puts the successors into the batch. Stops early at a state that violates a property.
-    *
-    * @param position the position of the chunk's first state
-    * @param stateCount the number of states in the chunk
-    * @param words the encoded states */
+     *
+     * @param position the position of the chunk's first state
+     * @param stateCount the number of states in the chunk
+     * @param words the encoded states */
     void expand(Successors batch, long position, int stateCount, long[] words) {
         begin(batch, position);
         int offset = 0;

@@ -182,7 +182,8 @@ public final class Search {
                 olderLinkBytes += links.length;
             }
             // Removing each message frees it while the next frontier grows.
-            Iterator<ShuffleMessage> drainInbox = Stream.generate(inbox::remove).limit(inbox.size()).iterator();
+            Iterator<ShuffleMessage> drainInbox =
+                    Stream.generate(inbox::remove).limit(inbox.size()).iterator();
             slice = work.accept(slice, drainInbox);
             linksByLevel.add(slice.links());
         }

@@ -124,7 +124,10 @@ public final class SlicedSearch {
         if (hasFrontier) {
             return stallOr(incomplete(String.format(Locale.ROOT, "more than %,d states", model.maxStates())), origins);
         }
-        return stallOr(SearchResult.of(model, totals, SearchResult.Status.EXHAUSTED, /* violation= */ null, /* reason= */ null), origins);
+        return stallOr(
+                SearchResult.of(
+                        model, totals, SearchResult.Status.EXHAUSTED, /* violation= */ null, /* reason= */ null),
+                origins);
     }
 
     /**

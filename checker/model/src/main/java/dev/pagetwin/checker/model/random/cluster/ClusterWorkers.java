@@ -112,12 +112,15 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
         List<Supplier<RunBatch.Executed>> results = new ArrayList<>();
         for (int shard = 0; shard < shards; shard++) {
             List<RunBatch.Tested> passed = answers.get(shard).passed();
-            passed.forEach(tested -> results.add(() -> new RunBatch.Executed(tested, /* unwanted= */ List.of(), /* found= */ null)));
+            passed.forEach(tested ->
+                    results.add(() -> new RunBatch.Executed(tested, /* unwanted= */ List.of(), /* found= */ null)));
             List<RunBatch> sent = jobs.get(shard).batches();
             for (int i = passed.size(); i < sent.size(); i++) {
                 RunBatch batch = sent.get(i);
                 boolean failedOnWorker = i == passed.size();
-                results.add(failedOnWorker ? () -> repeatFailure(batch, schedule, wanted)
+                results.add(
+                        failedOnWorker
+                                ? () -> repeatFailure(batch, schedule, wanted)
                                 : () -> batch.execute(schedule, wanted));
             }
         }

@@ -290,7 +290,8 @@ final class Activities extends KernelGoals {
             case FREE_SWAP -> step(new FreeSwap(head));
             case MIGRATE -> withMigrationEntries(head, allocateAndCopy(m, head));
             case MIGRATE_ALLOCATING_FIRST -> migrateAllocatingFirst(m, head);
-            case MIGRATE_AND_UNDO -> withMigrationEntries(head, allocateAndCopy(m, head).then(step(new Migrate.Undo(head))));
+            case MIGRATE_AND_UNDO ->
+                withMigrationEntries(head, allocateAndCopy(m, head).then(step(new Migrate.Undo(head))));
             case SPLIT -> m.folio(head).large() ? splitIntoPages(head) : Goal.REACHED;
             default -> Goal.REACHED;
         };
@@ -490,10 +491,7 @@ final class Activities extends KernelGoals {
     private Goal withMigrationEntries(Pfn head, Goal work) {
         // This goal takes one Unmap step for each PTE that maps the folio.
         Goal unmapEverywhere = m -> atMapping(m, head, Migrate.Unmap::new);
-        return step(new Migrate.Isolate(head))
-                .then(unmapEverywhere)
-                .then(work)
-                .then(this::stepToEndMigration);
+        return step(new Migrate.Isolate(head)).then(unmapEverywhere).then(work).then(this::stepToEndMigration);
     }
 
     /** The next step towards unlocking any folio that a migration has locked, or null if there is no such step. */

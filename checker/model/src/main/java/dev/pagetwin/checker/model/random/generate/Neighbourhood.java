@@ -90,7 +90,8 @@ final class Neighbourhood {
      */
     List<@Nullable Object> valuesOf(OpKind.Arg arg) {
         boolean isLength = arg.name().equals("len") || arg.name().equals("size");
-        Map<Class<?>, Set<? extends Object>> valuesByType = Map.of(Va.class, addresses, Pfn.class, frames, SlotId.class, slots, Offset.class, offsets);
+        Map<Class<?>, Set<? extends Object>> valuesByType =
+                Map.of(Va.class, addresses, Pfn.class, frames, SlotId.class, slots, Offset.class, offsets);
         Set<? extends Object> near = isLength ? lengths : valuesByType.get(arg.type());
         if (near == null) {
             return arg.domain(bounds);

@@ -57,7 +57,8 @@ final class Pairs {
         for (T candidate : cases) {
             BitSet pairs = new BitSet();
             // Each distinct pair gets the next free number when it is first seen.
-            pairsOf.apply(candidate).forEach(pair -> pairs.set(pairNumbers.computeIfAbsent(pair, key -> pairNumbers.size())));
+            pairsOf.apply(candidate)
+                    .forEach(pair -> pairs.set(pairNumbers.computeIfAbsent(pair, key -> pairNumbers.size())));
             uncovered.add(pairs);
         }
         List<T> chosen = new ArrayList<>();

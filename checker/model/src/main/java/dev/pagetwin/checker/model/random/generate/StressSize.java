@@ -125,10 +125,26 @@ public record StressSize(Preset preset, int pages, int steps) {
         Bounds base = minimalMachine(/* slotCache= */ random.oneIn(3), /* async= */ random.oneIn(3));
         Bounds contpte = base.withGranules(FEW_GRANULES);
         return List.of(
-                newSize("full-swap", base.withSizes(/* mms= */ 2, /* vas= */ 640, /* slots= */ 320), /* pages= */ 300, /* steps= */ 4500),
-                newSize("history", base.withSizes(/* mms= */ 2, /* vas= */ 12, /* slots= */ 8), /* pages= */ 6, /* steps= */ 40_000),
-                newSize("processes", base.withSizes(/* mms= */ Bounds.MAX_MMS, /* vas= */ 4, /* slots= */ 16), /* pages= */ 3, /* steps= */ 1200),
-                newSize("high-numbers", base.withSizes(/* mms= */ 2, /* vas= */ Va.MAX, /* slots= */ 3 * 32_768), /* pages= */ 24, /* steps= */ 100),
+                newSize(
+                        "full-swap",
+                        base.withSizes(/* mms= */ 2, /* vas= */ 640, /* slots= */ 320),
+                        /* pages= */ 300,
+                        /* steps= */ 4500),
+                newSize(
+                        "history",
+                        base.withSizes(/* mms= */ 2, /* vas= */ 12, /* slots= */ 8),
+                        /* pages= */ 6,
+                        /* steps= */ 40_000),
+                newSize(
+                        "processes",
+                        base.withSizes(/* mms= */ Bounds.MAX_MMS, /* vas= */ 4, /* slots= */ 16),
+                        /* pages= */ 3,
+                        /* steps= */ 1200),
+                newSize(
+                        "high-numbers",
+                        base.withSizes(/* mms= */ 2, /* vas= */ Va.MAX, /* slots= */ 3 * 32_768),
+                        /* pages= */ 24,
+                        /* steps= */ 100),
                 newSize(
                         "many-pages",
                         base.withSizes(/* mms= */ 1, /* vas= */ 1200 * scale, /* slots= */ 2048 * scale),
@@ -136,7 +152,10 @@ public record StressSize(Preset preset, int pages, int steps) {
                         /* steps= */ 100),
                 newSize(
                         "contpte-history",
-                        contpte.withPages(48).withSizes(/* mms= */ 3, /* vas= */ 48, /* slots= */ 16).withOrder(4).withCont(16),
+                        contpte.withPages(48)
+                                .withSizes(/* mms= */ 3, /* vas= */ 48, /* slots= */ 16)
+                                .withOrder(4)
+                                .withCont(16),
                         /* pages= */ 32,
                         /* steps= */ 4000 * scale),
                 newSize(
@@ -149,7 +168,10 @@ public record StressSize(Preset preset, int pages, int steps) {
                         /* steps= */ 200),
                 newSize(
                         "contpte-16k",
-                        contpte.withPages(384).withSizes(/* mms= */ 2, /* vas= */ 384, /* slots= */ 1).withOrder(7).withCont(128),
+                        contpte.withPages(384)
+                                .withSizes(/* mms= */ 2, /* vas= */ 384, /* slots= */ 1)
+                                .withOrder(7)
+                                .withCont(128),
                         /* pages= */ 256,
                         /* steps= */ 100),
                 newSize(
@@ -191,12 +213,12 @@ public record StressSize(Preset preset, int pages, int steps) {
      * Chooses combinations of parameters by pairwise testing. Parameter {@code i} has {@code valueCounts[i]} possible
      * values. In each returned array, element {@code i} is the index of the value chosen for that parameter.
      */
-     private static List<int[]> pairwiseChoices(RandomNumbers random, int... valueCounts) {
-         return Pairs.covering(random, valueCounts);
-     }
+    private static List<int[]> pairwiseChoices(RandomNumbers random, int... valueCounts) {
+        return Pairs.covering(random, valueCounts);
+    }
 
-     /**
-      * Adds machines that fill swap.
+    /**
+     * Adds machines that fill swap.
      */
     private static void addSwapMachines(List<StressSize> sizes, RandomNumbers random) {
         int number = 0;

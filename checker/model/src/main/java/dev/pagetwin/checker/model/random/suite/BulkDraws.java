@@ -107,6 +107,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
     private static boolean hasNoEffect(Op call, Machine m) {
         return call.apply(m).machine() == m;
     }
+
     private Op call(Kind kind) {
         MmId mm = random.pick(places.mms);
         int from = random.pick(places.addresses);

@@ -62,8 +62,12 @@ final class BulkMix {
 
     static Bounds withTagStorage(RandomNumbers random) {
         int tagPages = FRAMES / 4;
-        Region region = new Region(/* memStart= */ 0, FRAMES, /* tagStart= */ FRAMES, tagPages, /* blockPages= */ 1, /* ratio= */ 4);
-        return machine(random).withProfile(Profile.DEFAULT).withPages(FRAMES + tagPages).withRegions(List.of(region));
+        Region region = new Region(
+                /* memStart= */ 0, FRAMES, /* tagStart= */ FRAMES, tagPages, /* blockPages= */ 1, /* ratio= */ 4);
+        return machine(random)
+                .withProfile(Profile.DEFAULT)
+                .withPages(FRAMES + tagPages)
+                .withRegions(List.of(region));
     }
 
     static void run(LiveRun run, RandomNumbers random) {

@@ -43,7 +43,7 @@ final class LargeForms {
 
     /** The order of a folio whose reference count outgrows a byte once two processes map it. */
     private static final int WIDE_ORDER = 7;
-    
+
     private static final int WIDE_FOLIO_PAGES = 1 << WIDE_ORDER;
 
     private LargeForms() {}

@@ -168,7 +168,9 @@ public enum SuitePart {
         List<Preset> presetsOf2020 = Stream.of("tiny-swap", "swap+fork+migration@linux-5.10", "swapoff+shmem")
                 .map(Presets::get)
                 .toList();
-        runs.search(new RunSchedule(Mte2020Design.FIXED, Compare.REFINEMENT, presetsOf2020, /* bugRuns= */ List.of()), /* count= */ 40);
+        runs.search(
+                new RunSchedule(Mte2020Design.FIXED, Compare.REFINEMENT, presetsOf2020, /* bugRuns= */ List.of()),
+                /* count= */ 40);
     }
 
     /**
@@ -226,11 +228,13 @@ public enum SuitePart {
         runs.sample(RunSchedule.focused(buffers, Compare.REFINEMENT, EVERY_PRESET), /* count= */ 40);
         runs.scripted("bulk-mix", buffers, /* count= */ 30, BulkMix::machine, BulkMix::run);
         // FoldingHooks implements contpte, and MteScrubbing zeroes the tags of every zeroed page.
-        runs.sample(RunSchedule.focused(loadHooks(FoldingHooks.class), Compare.REFINEMENT, HAS_CONTPTE), /* count= */ 60);
+        runs.sample(
+                RunSchedule.focused(loadHooks(FoldingHooks.class), Compare.REFINEMENT, HAS_CONTPTE), /* count= */ 60);
         runs.sample(RunSchedule.focused(loadHooks(MteScrubbing.class), Compare.REFINEMENT, SWAPS), /* count= */ 10);
         // The last two designs manage tag storage. The eager design releases a block with its last page, and the lazy
         // design keeps the block until data needs it.
-        runs.sample(RunSchedule.focused(loadHooks(EagerBlockHooks.class), Compare.STATE, HAS_TAG_STORAGE), /* count= */ 30);
+        runs.sample(
+                RunSchedule.focused(loadHooks(EagerBlockHooks.class), Compare.STATE, HAS_TAG_STORAGE), /* count= */ 30);
         Design lazyBlocks = loadHooks(LazyBlockHooks.class);
         runs.withSnapshots(RunSchedule.focused(lazyBlocks, Compare.REFINEMENT, HAS_TAG_STORAGE), /* count= */ 80);
         // Compare.PROGRESS checks after each step that all memory can be freed. Only that check reclaims all unused
@@ -282,7 +286,11 @@ public enum SuitePart {
                     BulkStress.machine(/* pages= */ 36, /* granules= */ 1024),
                     BulkStress::run);
             runs.scripted(
-                    "bulk-stress", store, /* count= */ 1, BulkStress.machine(/* pages= */ 80, /* granules= */ 256), BulkStress::run);
+                    "bulk-stress",
+                    store,
+                    /* count= */ 1,
+                    BulkStress.machine(/* pages= */ 80, /* granules= */ 256),
+                    BulkStress::run);
         }
     }
 
@@ -314,7 +322,11 @@ public enum SuitePart {
             String constructorArguments = "(" + pagesInMemory + ")";
             Design store = SuiteDesigns.load(MteSpilled.class, constructorArguments);
             runs.scripted(
-                    "bulk-stress", store, /* count= */ 2, BulkStress.machine(/* pages= */ 80, /* granules= */ 4), BulkStress::run);
+                    "bulk-stress",
+                    store,
+                    /* count= */ 2,
+                    BulkStress.machine(/* pages= */ 80, /* granules= */ 4),
+                    BulkStress::run);
             runs.scripted("bulk-mix", store, /* count= */ 10, BulkMix::machine, BulkMix::run);
         }
         // Some data structures change their form above a size, such as from an array to a hash table. The machines of

@@ -85,11 +85,13 @@ final class SuiteRuns {
                     : schedule.shortRun(AFTER_SWEEPS + number, nextSeed());
             // Successive runs take their snapshots after different steps.
             int phase = number % STEPS_PER_SNAPSHOT;
-            runs.add(new PlannedRun(original.origin(), original.design(), original.compare(), original.preset(), MAX_STEPS, run -> {
-                run.take(new Bulk.Snapshot());
-                LiveRun withSnapshots = run.inserting(new Bulk.Snapshot(), steps -> steps % STEPS_PER_SNAPSHOT == phase);
-                original.script().accept(withSnapshots);
-            }));
+            runs.add(new PlannedRun(
+                    original.origin(), original.design(), original.compare(), original.preset(), MAX_STEPS, run -> {
+                        run.take(new Bulk.Snapshot());
+                        LiveRun withSnapshots =
+                                run.inserting(new Bulk.Snapshot(), steps -> steps % STEPS_PER_SNAPSHOT == phase);
+                        original.script().accept(withSnapshots);
+                    }));
         }
     }
 
@@ -110,8 +112,7 @@ final class SuiteRuns {
             Bounds bounds = machine.apply(RandomNumbers.of(~runSeed));
             Preset preset = DesignPresets.fitting(preset(name, bounds), design);
             boolean mayDifferFromReference = SuiteDesigns.contains(design) || design == Mte2020Design.CACHED;
-            Compare compare = mayDifferFromReference ? Compare.REFINEMENT
-                    : Compare.STATE;
+            Compare compare = mayDifferFromReference ? Compare.REFINEMENT : Compare.STATE;
             runs.add(new PlannedRun(PlannedRun.Origin.FRESH, design, compare, preset, MAX_STEPS, run -> {
                 if (ModelSize.isLarge(preset.bounds())) {
                     run.compareEvery(ModelSize.stepsPerComparison(preset.bounds()));

@@ -91,7 +91,8 @@ public final class ArrowTraces {
     /** Keeps a trace unless a better one is known for its arrow and operation. */
     private void add(ArrowTrace trace) {
         Comparator<OpKind> inCatalogueOrder = Comparator.comparingInt(Ops.KINDS::indexOf);
-        Map<OpKind, ArrowTrace> byOperation = traces.computeIfAbsent(trace.arrow(), unused -> new TreeMap<>(inCatalogueOrder));
+        Map<OpKind, ArrowTrace> byOperation =
+                traces.computeIfAbsent(trace.arrow(), unused -> new TreeMap<>(inCatalogueOrder));
         byOperation.merge(trace.operation(), trace, BinaryOperator.minBy(PREFERRED));
     }
 

@@ -195,7 +195,8 @@ public final class CexPage {
         if (replayed != null && replayed.step() == recorded.step() && replayed.failure() == recorded.failure()) {
             return "";
         }
-        return "On replay, " + (replayed == null ? "the implementation matches the specification" : "it " + replayed.summary())
+        return "On replay, "
+                + (replayed == null ? "the implementation matches the specification" : "it " + replayed.summary())
                 + ".";
     }
 
@@ -231,8 +232,7 @@ public final class CexPage {
         // This is what the implementation has returned.
         String found = cex.divergence().implResult(expected);
         // A step can fail by its state although its result is right. Show both results only if they differ.
-        failedStep.put(
-                "result", found.equals(expected) ? resultText(last.result()) : found + ", expected " + expected);
+        failedStep.put("result", found.equals(expected) ? resultText(last.result()) : found + ", expected " + expected);
 
         for (RecordedRun.LaterStep later : recording.progressCheck()) {
             addStep(later.op(), later.calls(), /* fails= */ false);

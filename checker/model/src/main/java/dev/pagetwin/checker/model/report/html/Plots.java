@@ -124,7 +124,8 @@ public final class Plots {
             svg.rect("bar-a", NAMES_WIDTH, top + PADDING, filledWidth, BAR_HEIGHT, name + ": " + grouped(pair.after()));
             svg.rect("bar-b", NAMES_WIDTH, top + PADDING, outlineWidth, BAR_HEIGHT, "");
             String valueText = grouped(pair.before()) + " → " + grouped(pair.after());
-            svg.text("dim", NAMES_WIDTH + Math.max(outlineWidth, filledWidth) + VALUE_GAP, baseline, "start", valueText);
+            svg.text(
+                    "dim", NAMES_WIDTH + Math.max(outlineWidth, filledWidth) + VALUE_GAP, baseline, "start", valueText);
             top += ROW_HEIGHT;
         }
         return svg.done();

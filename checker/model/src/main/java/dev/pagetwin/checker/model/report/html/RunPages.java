@@ -179,8 +179,9 @@ public final class RunPages {
                     row.add(Plots.Cell.hit(race + ": " + Plots.grouped(count) + " times"));
                 } else if (whyImpossible == null) {
                     row.add(Plots.Cell.missed(race + ": not reached"));
-                    missed.add(
-                            List.of(activityNames.get(activity), Ops.KINDS.get(operation).name()));
+                    missed.add(List.of(
+                            activityNames.get(activity),
+                            Ops.KINDS.get(operation).name()));
                 } else {
                     row.add(Plots.Cell.impossible(race + ": impossible: " + whyImpossible));
                 }
@@ -230,7 +231,8 @@ public final class RunPages {
                         Plots.grouped(row.runs()),
                         Plots.grouped(row.perSecond())))
                 .toList();
-        return new Section("Presets", NO_NOTE, NO_CHART, List.of("preset", ">steps", ">runs", ">steps per second"), rows);
+        return new Section(
+                "Presets", NO_NOTE, NO_CHART, List.of("preset", ">steps", ">runs", ">steps per second"), rows);
     }
 
     // ---- explore

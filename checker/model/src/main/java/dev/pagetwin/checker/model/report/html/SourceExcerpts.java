@@ -114,7 +114,8 @@ final class SourceExcerpts {
                     .isEmpty();
             boolean isInOpening = places.contains(NO_LINE) && number <= LINES_OF_WHOLE_FILE;
             if (isNear || isInOpening) {
-                lines.add(new Line(number, text.get(number - 1).replace("\t", "    "), /* followsGap= */ number > previous + 1));
+                lines.add(new Line(
+                        number, text.get(number - 1).replace("\t", "    "), /* followsGap= */ number > previous + 1));
                 previous = number;
             }
         }

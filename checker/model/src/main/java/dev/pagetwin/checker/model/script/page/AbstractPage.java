@@ -30,7 +30,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcount, int swapCount) {
     /** An address with no PTE and no page. */
-    public static final AbstractPage EMPTY = new AbstractPage(Entry.NO_PTE, Backing.NO_FOLIO, Set.of(), /* mapcount= */ 0, /* swapCount= */ 0);
+    public static final AbstractPage EMPTY =
+            new AbstractPage(Entry.NO_PTE, Backing.NO_FOLIO, Set.of(), /* mapcount= */ 0, /* swapCount= */ 0);
 
     /** What the page table holds. */
     public enum Entry {

@@ -101,7 +101,10 @@ public final class StepCandidates {
             }
             if (values.isEmpty()) {
                 throw new CexException(
-                        file, step.line(), /* column= */ 1, "no value is left for " + arg.name() + "=; give larger bounds");
+                        file,
+                        step.line(),
+                        /* column= */ 1,
+                        "no value is left for " + arg.name() + "=; give larger bounds");
             }
             valuesByArgument.add(values);
         }
@@ -126,7 +129,8 @@ public final class StepCandidates {
         if (step.expected() != null) {
             throw name.unexpected("a result", "only a step");
         }
-        return of(step, machine.bounds(), /* file= */ "").choose(machine, /* expected= */ null, /* inRelease= */ op -> true);
+        return of(step, machine.bounds(), /* file= */ "")
+                .choose(machine, /* expected= */ null, /* inRelease= */ op -> true);
     }
 
     /**
@@ -268,7 +272,8 @@ public final class StepCandidates {
      * each digit selects a value of its argument. {@link #fastestFirst} lists the arguments from the lowest digit up.
      */
     private Op candidate(int index) {
-        List<@Nullable Object> values = new ArrayList<>(Collections.<@Nullable Object>nCopies(valuesByArgument.size(), null));
+        List<@Nullable Object> values =
+                new ArrayList<>(Collections.<@Nullable Object>nCopies(valuesByArgument.size(), null));
         int remaining = index;
         for (int arg : fastestFirst) {
             List<@Nullable Object> domain = valuesByArgument.get(arg);

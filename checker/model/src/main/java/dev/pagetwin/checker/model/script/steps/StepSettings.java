@@ -151,7 +151,8 @@ final class StepSettings {
      */
     private Words completedLine(List<String> keys, Map<String, Word> given, Map<String, String> defaults) {
         StringBuilder text = new StringBuilder();
-        List<Line.Piece> pieces = new ArrayList<>(List.of(new Line.Piece(/* at= */ 0, /* number= */ 1, /* before= */ 0)));
+        List<Line.Piece> pieces =
+                new ArrayList<>(List.of(new Line.Piece(/* at= */ 0, /* number= */ 1, /* before= */ 0)));
         for (String key : keys) {
             Word word = given.get(key);
             if (word != null) {

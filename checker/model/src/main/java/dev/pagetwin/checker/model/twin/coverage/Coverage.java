@@ -38,6 +38,7 @@ public final class Coverage implements Observer, Serializable {
     private final TreeMap<String, Long> preconditions = new TreeMap<>();
     /** How often contpte blocks were folded, unfolded or otherwise changed. */
     private final EnumMap<BlockChange, Long> blocks = new EnumMap<>(BlockChange.class);
+
     private final RaceCoverage races = new RaceCoverage();
 
     /** The operations in which the design chose otherwise than the reference implementation. */
@@ -60,6 +61,7 @@ public final class Coverage implements Observer, Serializable {
 
         /** The number of steps that completed successfully. */
         private long taken;
+
         private long failed;
         private final TreeMap<Rejection, Long> rejected = new TreeMap<>();
 

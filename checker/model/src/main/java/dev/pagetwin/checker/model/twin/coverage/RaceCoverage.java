@@ -80,7 +80,7 @@ public final class RaceCoverage implements Serializable {
     private static boolean isKnownImpossible(Race race) {
         return ImpossibleRaces.why(race) != null;
     }
-    
+
     /** The number of distinct races covered. */
     public int reached() {
         int covered = 0;

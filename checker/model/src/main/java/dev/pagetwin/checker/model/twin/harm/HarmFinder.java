@@ -299,7 +299,9 @@ final class HarmFinder {
                 if (after.free(page)) {
                     return disagreement("page frame ", page, " is freed while still in use");
                 }
-            } else if (noCallInProgress && actual.locked() && !expected.folio(page).locked()) {
+            } else if (noCallInProgress
+                    && actual.locked()
+                    && !expected.folio(page).locked()) {
                 return disagreement("page frame ", page, " is never unlocked").so("its waiters hang");
             } else if (isDirty(expected, page) && !isDirty(after, page)) {
                 return disagreement("page frame ", page, " is wrongly marked clean")

@@ -128,12 +128,7 @@ public final class ImpactRun {
         // The argument is the answer if the results have not differed.
         String implResult = divergence.implResult(twin.result().text());
         return afterStep(
-                twin.implementation(),
-                stores,
-                op,
-                before,
-                new Outcome(twin.result(), twin.machine()),
-                implResult);
+                twin.implementation(), stores, op, before, new Outcome(twin.result(), twin.machine()), implResult);
     }
 
     /**
@@ -237,7 +232,8 @@ public final class ImpactRun {
      * returns the specification's new state. Otherwise returns the state before the step, provided that the step cannot
      * have changed what is stored. Returns null if neither state is valid.
      */
-    private static @Nullable Machine findStateWithValidRecord(Op op, Machine before, Outcome specOutcome, String implResult) {
+    private static @Nullable Machine findStateWithValidRecord(
+            Op op, Machine before, Outcome specOutcome, String implResult) {
         if (implResult.equals(specOutcome.result().text())) {
             return specOutcome.machine();
         }

@@ -35,7 +35,7 @@ public final class Stores {
     private static final int SAME_VALUE = -1;
 
     private static final int ONE_PAGE = 1;
-    
+
     /** A store of one value to a range of pages. */
     private record Write(Kind kind, MmId mm, Va first, int pages, int value) {
         /** Whether this wrote the value. A stored tag 0 does not count, since untagged memory has it too. */

@@ -276,7 +276,8 @@ public final class Abstraction {
     public Accounting accounting(Machine spec) {
         List<String> leakedTags = leakedTags();
         boolean hasDynamicTagStorage = spec.managed();
-        List<Pfn> framesWithDynamicStorage = hasDynamicTagStorage ? spec.bounds().pfns() : List.of();
+        List<Pfn> framesWithDynamicStorage =
+                hasDynamicTagStorage ? spec.bounds().pfns() : List.of();
         return new Accounting(
                 IdMap.of(spec.bounds().pfns(), id -> view.refcount(id.index())),
                 IdMap.of(spec.bounds().pfns(), id -> view.mapcount(id.index())),

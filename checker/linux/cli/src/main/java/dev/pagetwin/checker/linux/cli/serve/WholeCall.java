@@ -98,7 +98,7 @@ record WholeCall(Call call) implements Moves.Move {
         // lacking() names the part of a call that the model does not support, or returns null.
         return CallPlans.lacking(call) == null;
     }
-    
+
     /** Converts a match of {@link #VALUE_OF_STEP}: {@code b} becomes {@code 11}, and {@code v2} becomes {@code 2}. */
     private static String inDecimal(String value) {
         return value.length() == 1 ? String.valueOf(Integer.parseInt(value, 16)) : value.substring(1);

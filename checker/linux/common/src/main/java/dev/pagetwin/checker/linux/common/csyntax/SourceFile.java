@@ -137,7 +137,9 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
         Map<String, List<String>> bodies = new HashMap<>();
         for (int i = 0; i < units.size(); i++) {
             Unit unit = units.get(i);
-            if (unit.is(Unit.Kind.SIGNATURE) && unit.words().contains("static") && !wordsOfOther.contains(unit.name())) {
+            if (unit.is(Unit.Kind.SIGNATURE)
+                    && unit.words().contains("static")
+                    && !wordsOfOther.contains(unit.name())) {
                 bodies.put(
                         unit.name(),
                         function(i).stream()

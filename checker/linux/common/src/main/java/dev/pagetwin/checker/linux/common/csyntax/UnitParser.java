@@ -123,7 +123,8 @@ final class UnitParser {
             // Outside a function, the pending tokens are the signature of the function that begins here.
             endUnit(depth == 0 ? Kind.SIGNATURE : Kind.STATEMENT, depth == 0 ? functionName() : "");
             // The head of a branch or loop has raised the depth already.
-            boolean followsControlHead = !units.isEmpty() && units.get(units.size() - 1).is(Kind.CONTROL);
+            boolean followsControlHead =
+                    !units.isEmpty() && units.get(units.size() - 1).is(Kind.CONTROL);
             depth += followsControlHead ? 0 : 1;
             openBlocks.push(depth);
             units.add(Unit.of(Kind.OPEN, "", depth, List.of(token)));

@@ -68,7 +68,8 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
         // directory that is visible anyway, or that contains the user's home.
         return reading(Stream.of(program, real(program))
                 .map(Directories::parent)
-                .flatMap(bin -> Stream.concat(Stream.of(bin), PREFIX_DIRECTORIES.stream().map(bin::resolveSibling)))
+                .flatMap(bin -> Stream.concat(
+                        Stream.of(bin), PREFIX_DIRECTORIES.stream().map(bin::resolveSibling)))
                 .filter(path -> SYSTEM_PATHS.stream().noneMatch(path::startsWith)
                         && !CacheRoot.home().startsWith(path))
                 .toArray(Path[]::new));

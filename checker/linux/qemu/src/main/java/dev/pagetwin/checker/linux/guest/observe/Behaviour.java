@@ -57,6 +57,7 @@ public final class Behaviour {
 
     /** The files whose counters cover the whole machine. See {@link #machineWide}. */
     private static final Pattern MACHINE_WIDE_FILES = Pattern.compile("vmstat|meminfo|hugepages-\\d+kB");
+
     private static final String RESULT_PREFIX = "result of ";
     /** An observable that is present only if the program ended early. */
     private static final Observable EARLY_END = new Observable(Category.RESULT, "end of the program", "");
@@ -272,8 +273,8 @@ public final class Behaviour {
                     Smaps.parse(range, body)
                             .forEach((name, value) -> putUnlessIgnored(Category.PROCESS, name, ofProcess, value));
                 case "status" ->
-                    body.forEach(
-                            line -> putUnlessIgnored(Category.PROCESS, key(line) + " in status", ofProcess, rest(line)));
+                    body.forEach(line ->
+                            putUnlessIgnored(Category.PROCESS, key(line) + " in status", ofProcess, rest(line)));
                 case "file" ->
                     body.forEach(
                             line -> putCounter(key(line), "of the file", CounterFiles.number(rest(line)), rest(line)));
@@ -310,9 +311,7 @@ public final class Behaviour {
      * they equal a missing observable.
      */
     private void putUnlessIgnored(Category category, String name, String where, String value) {
-        if (!value.isEmpty()
-                && !value.equals("0 kB")
-                && !isIgnored(name)) {
+        if (!value.isEmpty() && !value.equals("0 kB") && !isIgnored(name)) {
             values.put(new Observable(category, name, where), value);
         }
     }
@@ -320,7 +319,7 @@ public final class Behaviour {
     private static boolean isIgnored(String name) {
         return IS_IGNORED.computeIfAbsent(name, IGNORED.asMatchPredicate()::test);
     }
-    
+
     /** Returns a line of a /proc file up to its first colon or space. */
     static String key(String line) {
         int end = 0;

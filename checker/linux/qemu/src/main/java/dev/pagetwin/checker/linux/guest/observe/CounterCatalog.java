@@ -46,6 +46,7 @@ final class CounterCatalog {
 
     /** The end of a slab counter's quantity, as in {@code kmalloc-128 objects}. */
     private static final String OBJECTS = " objects";
+
     private static final String SLABS = "/sys/kernel/slab/";
 
     /**
@@ -99,7 +100,8 @@ final class CounterCatalog {
      * reproducer reads. This class reads all caches at once from slabinfo.
      */
     static LeakCounter slab(String cache) {
-        return LeakCounter.rising(cache + OBJECTS, Type.SLAB, new Term(/* factor= */ 1, SLABS + cache + "/objects", ""));
+        return LeakCounter.rising(
+                cache + OBJECTS, Type.SLAB, new Term(/* factor= */ 1, SLABS + cache + "/objects", ""));
     }
 
     /**
@@ -259,7 +261,8 @@ final class CounterCatalog {
                 counters.add(counterOf(name + " in " + size, new Term(/* factor= */ 1, path, "")));
             }
         }
-        counters.add(counterOf("ksm_zero_pages in ksm", new Term(/* factor= */ 1, "/sys/kernel/mm/ksm/ksm_zero_pages", "")));
+        counters.add(
+                counterOf("ksm_zero_pages in ksm", new Term(/* factor= */ 1, "/sys/kernel/mm/ksm/ksm_zero_pages", "")));
         counters.addAll(swapDeviceCounters());
         return counters;
     }

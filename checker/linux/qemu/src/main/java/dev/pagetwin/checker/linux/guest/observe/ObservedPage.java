@@ -98,7 +98,7 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
     private boolean lacksPagemap() {
         return order < 0;
     }
-    
+
     private boolean isInRangeOf(Call call) {
         return call.va() <= state.page() && state.page() < call.range().end();
     }

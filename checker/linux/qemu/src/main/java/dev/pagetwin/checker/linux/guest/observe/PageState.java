@@ -92,6 +92,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
 
     /** The lasting flags that are set only while I/O is in flight. */
     private static final Set<String> IO_FLAGS = Set.of("locked", "writeback");
+
     private static final Bits LASTING = Bits.parse(LASTING_FLAGS);
     /**
      * All bits of kpageflags that are kept: the lasting flags, and the flags that describe the place in the LRU lists.

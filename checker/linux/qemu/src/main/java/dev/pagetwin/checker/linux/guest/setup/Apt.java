@@ -39,6 +39,7 @@ final class Apt {
     private final String architecture;
     /** The server from which packages are fetched, and the user's options for it. */
     private final Mirror mirror;
+
     private final Consumer<String> progress;
     private boolean hasPackageLists;
 
@@ -169,7 +170,8 @@ final class Apt {
                     .install(
                             List.of(Mirror.KEYRING_PACKAGE),
                             newer,
-                            (unpacked, to) -> Files.copy(Path.of(unpacked + "/" + Mirror.KEYRING), to.resolve("keys.gpg")));
+                            (unpacked, to) ->
+                                    Files.copy(Path.of(unpacked + "/" + Mirror.KEYRING), to.resolve("keys.gpg")));
         }
         return newer.resolve("keys.gpg");
     }
@@ -197,8 +199,10 @@ final class Apt {
             lines.add("Acquire::Check-Valid-Until \"false\";");
         }
         // Copy the host's proxy settings.
-        String hostSettings = new Subprocess("apt-config", "dump").run(directory, TIMEOUT).out();
-        hostSettings.lines()
+        String hostSettings =
+                new Subprocess("apt-config", "dump").run(directory, TIMEOUT).out();
+        hostSettings
+                .lines()
                 .filter(line -> line.matches("(?i)Acquire::https?::Proxy.*"))
                 .forEach(lines::add);
         return lines;
@@ -264,7 +268,8 @@ final class Apt {
             packagesIn(description, NAME_AND_VERSION).stream().limit(1).forEach(found::add);
             // The dependencies are in the line "Depends: NAME (VERSION), NAME, ...". Split that line after "Depends"
             // and at each comma, and take the first word of each piece.
-            description.lines()
+            description
+                    .lines()
                     .filter(line -> line.startsWith("Depends: "))
                     .flatMap(line -> Stream.of(line.split("[:,] ")))
                     .map(dependency -> dependency.split(" ")[0])

@@ -143,7 +143,8 @@ public record BuiltKernel(KernelCache cache) {
     private static long declaredLength(byte[] image) {
         int header = (int) readUnsigned(image, PE_AT, Integer.BYTES);
         int sections = (int) readUnsigned(image, header + PE_SECTION_COUNT_AT, Short.BYTES);
-        int sectionTable = header + PE_HEADER_BYTES + (int) readUnsigned(image, header + PE_OPTIONAL_SIZE_AT, Short.BYTES);
+        int sectionTable =
+                header + PE_HEADER_BYTES + (int) readUnsigned(image, header + PE_OPTIONAL_SIZE_AT, Short.BYTES);
         long end = 0;
         boolean hasPeHeader = header > 0;
         int endOfTable = sectionTable + sections * SECTION_BYTES;

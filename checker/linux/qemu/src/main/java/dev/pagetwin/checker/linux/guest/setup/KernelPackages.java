@@ -137,7 +137,7 @@ final class KernelPackages {
     private boolean isSinglePackage() {
         return roots.values().stream().anyMatch(unpacked -> has(unpacked, IMAGE) && has(unpacked, CONFIG));
     }
-    
+
     private Path sibling(String kind) {
         return first.resolveSibling(Directories.name(first).replaceFirst(KIND, "linux-" + kind + "-"));
     }

@@ -70,12 +70,14 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
     static Optional<Sites> sitesIn(String targets) {
         // A host that gets its updates from another distribution, such as Ubuntu, has lines with a Debian suite only
         // from third-party vendors. On such a host the two weaker signs get no lines to search.
-        String weakCandidates = firstUrlMatching(targets, "\\S+-updates main .*").isPresent() ? "" : targets;
+        String weakCandidates =
+                firstUrlMatching(targets, "\\S+-updates main .*").isPresent() ? "" : targets;
         return firstUrlMatching(targets, SUITE + "-updates main .*")
                 .or(() -> firstUrlMatching(weakCandidates, SUITE + " main \\w+://[^/]+/debian"))
                 .or(() -> firstUrlMatching(weakCandidates, "(" + CODENAME + ") main .*"))
                 .map(main -> new Sites(
-                        main, firstUrlMatching(targets, SUITE + "-security main .*").orElse(main + "-security")));
+                        main,
+                        firstUrlMatching(targets, SUITE + "-security main .*").orElse(main + "-security")));
     }
 
     private Sites defaultSites(Path scratch) {

@@ -57,6 +57,7 @@ public final class Setup {
     private final KernelCache cache;
     /** The Debian mirror from which packages are fetched. */
     private final Mirror mirror;
+
     private final Consumer<String> log;
     private final Consumer<String> progress;
     /** The apt configuration for each suite and architecture. It is valid only while the lock is held. */
@@ -76,7 +77,7 @@ public final class Setup {
 
     /** The clang and lld that build kernels; null to build with gcc. */
     private @Nullable Llvm llvm;
-    
+
     // Each of these four fields is null until its tool is first needed. withoutSandbox() sets the sandbox earlier.
     private @Nullable Sandbox sandbox;
     private @Nullable VmHost qemuHost;
@@ -152,8 +153,8 @@ public final class Setup {
             log.accept("sandbox: " + (sandbox().confines() ? sandbox().bubblewrap() : "none"));
             // withLock() demands a result, which is ignored here.
             return program;
-            });
-            reportTotal();
+        });
+        reportTotal();
     }
 
     /** A kernel that is ready to boot. */
@@ -243,10 +244,11 @@ public final class Setup {
             if (!Files.exists(directory) && Apt.available()) {
                 List<String> packages = List.of("libc6-dev", "libcap-dev", "libnuma-dev", "liburing-dev", "libstdc++6");
                 // The lambda picks from the unpacked packages the files that the cache keeps.
-                reportFetched("libc", apt(Suite.TRIXIE, "arm64").install(packages, directory, (unpacked, destination) -> {
-                    Files.move(unpacked.resolve("usr"), destination.resolve("usr"));
-                    Files.createSymbolicLink(destination.resolve("lib"), Path.of("usr/lib"));
-                }));
+                reportFetched(
+                        "libc", apt(Suite.TRIXIE, "arm64").install(packages, directory, (unpacked, destination) -> {
+                            Files.move(unpacked.resolve("usr"), destination.resolve("usr"));
+                            Files.createSymbolicLink(destination.resolve("lib"), Path.of("usr/lib"));
+                        }));
             }
             return directory;
         });
@@ -273,7 +275,10 @@ public final class Setup {
                 List<String> tar =
                         new ArrayList<>(List.of("tar", "--strip-components=1", "-I" + cache.xz(), "-xf", archive));
                 directories.forEach(directory -> tar.add(name + "/" + directory));
-                new Subprocess(tar).in(destination).run(unpacked, Duration.ofMinutes(15)).orThrow(name + ": cannot be unpacked, ");
+                new Subprocess(tar)
+                        .in(destination)
+                        .run(unpacked, Duration.ofMinutes(15))
+                        .orThrow(name + ": cannot be unpacked, ");
                 // Debian appends rules to .gitignore that make git ignore the whole tree, so delete them. A failure is
                 // ignored, since a partial tree has no .gitignore.
                 new Subprocess("sed", "-i", "/^# Debian packaging/,$d", destination + "/.gitignore")

@@ -76,7 +76,7 @@ public final class MmuTrace {
     private static final int UXN_BIT = 54;
     private static final int SOFTWARE_DIRTY_BIT = 55;
     private static final int SPECIAL_BIT = 56;
-    
+
     /** The width of an address. In a TLBI's operand, the ASID starts at this bit too. */
     private static final int ADDRESS_BITS = 48;
 
@@ -291,7 +291,14 @@ public final class MmuTrace {
         boolean lastLevelOnly = op2 >= 4; // VALE1, VAALE1
         int asid = everyAsid ? Invalidated.ANY : (int) (operand >>> ADDRESS_BITS);
         if (everyAddress) {
-            return new Invalidated(asid, /* first= */ 0, /* end= */ Long.MAX_VALUE, /* hint= */ Invalidated.ANY, /* lastLevel= */ false, local, cpu);
+            return new Invalidated(
+                    asid,
+                    /* first= */ 0,
+                    /* end= */ Long.MAX_VALUE,
+                    /* hint= */ Invalidated.ANY,
+                    /* lastLevel= */ false,
+                    local,
+                    cpu);
         }
         TlbiOperand pages = range ? TlbiOperand.ofRange(operand, pageBits) : TlbiOperand.ofAddress(operand, pageBits);
         return new Invalidated(
@@ -310,6 +317,7 @@ public final class MmuTrace {
         private static final int LAST_LEVEL = 3;
         /** The log2 of the 8 bytes of a descriptor. */
         private static final int DESCRIPTOR_SHIFT = 3;
+
         private static final int SHIFT_4K = 12;
 
         static TlbiOperand ofRange(long operand, int pageBits) {

@@ -138,7 +138,7 @@ final class QemuVm implements Vm {
     private boolean hasSnapshots() {
         return slowBecause == null;
     }
-    
+
     /**
      * Runs the empty program, lets the kernel settle, and goes back to the initial state. Returns what was measured.
      */

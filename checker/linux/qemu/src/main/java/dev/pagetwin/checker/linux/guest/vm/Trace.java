@@ -56,7 +56,7 @@ public final class Trace {
         /** The kernel has stopped making progress; see {@link Trace#stack()}. */
         STALLED,
         PANICKED
-        }
+    }
 
     /**
      * A preemption point: a moment during a call at which a lock was dropped or changed code ran. Races are started at
@@ -157,6 +157,7 @@ public final class Trace {
 
     /** See {@link #entries()}. */
     private final List<Hooks.Entry> interruptedStacks = new ArrayList<>();
+
     private final Set<ExecutorError> errors = new LinkedHashSet<>();
     private final MmuTrace mmu = new MmuTrace();
     /** The trace that this one continues; null if the program has not paused. */
@@ -454,7 +455,10 @@ public final class Trace {
             case PAGE_TABLES -> pageTables.put(call, longs(payload));
             case POINT ->
                 points.computeIfAbsent(call, unused -> new ArrayList<>())
-                        .add(new Point(/* delay= */ payload.getInt(), /* instruction= */ payload.getInt(), /* context= */ payload.getInt()));
+                        .add(new Point(
+                                /* delay= */ payload.getInt(),
+                                /* instruction= */ payload.getInt(),
+                                /* context= */ payload.getInt()));
             case INTERRUPT -> interrupts.put(call, (int) payload.getLong());
             case FOOTPRINT -> footprints.put(call, Footprint.decode(payload));
             // Here "call" is the index of the setting.

@@ -66,7 +66,17 @@ public record VmConfig(
 
     /** A guest with one CPU, and no parameters, changed instructions or settings. */
     public VmConfig(VmHost host, Path image, Path initramfs, int megabytes) {
-        this(host, image, initramfs, megabytes, /* cpus= */ 1, /* parameters= */ "", /* changedCode= */ new BitSet(), /* settings= */ List.of(), Layout.NONE, /* footprints= */ false);
+        this(
+                host,
+                image,
+                initramfs,
+                megabytes,
+                /* cpus= */ 1,
+                /* parameters= */ "",
+                /* changedCode= */ new BitSet(),
+                /* settings= */ List.of(),
+                Layout.NONE,
+                /* footprints= */ false);
     }
 
     /** The same guest on another machine, which has its own copies of the files. */

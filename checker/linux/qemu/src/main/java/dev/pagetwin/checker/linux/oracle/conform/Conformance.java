@@ -245,7 +245,13 @@ public final class Conformance {
     private List<Node> runStart(WorkloadModel model) {
         KernelWorkload workload = model.workload();
         Memory memory = Memory.initial(workload.start().setup());
-        Node boot = new Node(/* calls= */ List.of(), memory, model.pages(model.boot()), Set.of(model.boot()), /* ignored= */ Set.of(), /* limits= */ Set.of());
+        Node boot = new Node(
+                /* calls= */ List.of(),
+                memory,
+                model.pages(model.boot()),
+                Set.of(model.boot()),
+                /* ignored= */ Set.of(),
+                /* limits= */ Set.of());
         List<Node> level = List.of(boot);
         for (Call call : workload.start().calls()) {
             // With one node and one call, the level stays a single node, or becomes empty and stays empty. The visited

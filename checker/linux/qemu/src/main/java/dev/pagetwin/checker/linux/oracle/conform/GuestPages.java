@@ -122,9 +122,7 @@ public final class GuestPages {
     private static boolean isAt(GuestState.Mapping mapping, PageState procfs, int pageSize) {
         int pmdPages = pageSize / Long.BYTES;
         long indexInPmd = mapping.address() / pageSize % pmdPages;
-        return !mapping.pmd()
-                || procfs.has("huge")
-                || indexInPmd == procfs.page() % pmdPages;
+        return !mapping.pmd() || procfs.has("huge") || indexInPmd == procfs.page() % pmdPages;
     }
 
     private static AbstractPage present(long descriptor, Backing folio) {

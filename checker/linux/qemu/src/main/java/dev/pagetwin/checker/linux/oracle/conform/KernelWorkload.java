@@ -65,7 +65,8 @@ public record KernelWorkload(
 
     /** The number of processes in the model: the parent, and at least one child. */
     int processes() {
-        int highestChild = allCalls().stream().mapToInt(call -> call.get(Arg.CHILD)).reduce(1, Math::max);
+        int highestChild =
+                allCalls().stream().mapToInt(call -> call.get(Arg.CHILD)).reduce(1, Math::max);
         return 1 + highestChild;
     }
 

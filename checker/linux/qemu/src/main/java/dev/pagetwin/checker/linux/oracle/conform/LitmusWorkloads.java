@@ -113,7 +113,7 @@ public final class LitmusWorkloads {
     private static int divideRoundingUp(int pages, int scale) {
         return (pages + scale - 1) / scale;
     }
-    
+
     private static Call scaledDown(Call call, int scale) {
         return call.with(Arg.VA, call.va() / scale)
                 .with(Arg.TO, call.get(Arg.TO) / scale)

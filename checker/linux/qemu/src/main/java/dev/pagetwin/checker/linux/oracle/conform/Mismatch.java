@@ -42,7 +42,14 @@ record Mismatch(
 
     /** A call after which Linux has no state to compare, since it has failed a check. */
     static Mismatch ofFailure(Program program, String title) {
-        return new Mismatch(program, /* address= */ "", AbstractPage.EMPTY, AbstractPage.EMPTY, /* model= */ null, title, /* limitsMet= */ Set.of());
+        return new Mismatch(
+                program,
+                /* address= */ "",
+                AbstractPage.EMPTY,
+                AbstractPage.EMPTY,
+                /* model= */ null,
+                title,
+                /* limitsMet= */ Set.of());
     }
 
     /**
@@ -58,7 +65,14 @@ record Mismatch(
             Set<List<AbstractPage>> results,
             Set<PlanLimit> limitsMet) {
         if (results.isEmpty()) {
-            return new Mismatch(program, addresses.get(0), before.get(0), linux.get(0), /* model= */ null, /* failure= */ "", limitsMet);
+            return new Mismatch(
+                    program,
+                    addresses.get(0),
+                    before.get(0),
+                    linux.get(0),
+                    /* model= */ null,
+                    /* failure= */ "",
+                    limitsMet);
         }
         Comparator<List<AbstractPage>> byMajorWords =
                 Comparator.comparingInt(result -> distance(withoutMinorFlags(linux), withoutMinorFlags(result)));
@@ -77,10 +91,11 @@ record Mismatch(
                 before.get(page),
                 linux.get(page).without(ignoredFlags),
                 closest.get(page).without(ignoredFlags),
-                /* failure= */ "", limitsMet);
-                }
-                
-                private static List<AbstractPage> withoutMinorFlags(List<AbstractPage> pages) {
+                /* failure= */ "",
+                limitsMet);
+    }
+
+    private static List<AbstractPage> withoutMinorFlags(List<AbstractPage> pages) {
         return pages.stream().map(page -> page.without(MINOR)).toList();
     }
 

@@ -111,8 +111,8 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             List<PageState> samples = PageState.of(observing, trace, call);
             // Each call has observed the pages at both ends of its range.
             for (PageState endPage : List.of(samples.get(0), samples.get(samples.size() - 1))) {
-                AbstractPage page =
-                        GuestPages.withDirtyBits(GuestPages.of(state, endPage, descriptors[endPage.page()]), endPage, descriptors);
+                AbstractPage page = GuestPages.withDirtyBits(
+                        GuestPages.of(state, endPage, descriptors[endPage.page()]), endPage, descriptors);
                 // The name of the process and the model's number of the page, such as "A0".
                 String address = Arg.MM.text(endPage.mm()) + endPage.page() / workload.scale();
                 // A scaled-down folio has no contpte blocks in the model.

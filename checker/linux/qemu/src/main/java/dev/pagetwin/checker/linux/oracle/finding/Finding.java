@@ -128,7 +128,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     private boolean isShownIn(Outcome outcome) {
         return in(outcome) != null;
     }
-    
+
     /** Whether the failure is a crash or a broken TLB rule that belongs to no call. */
     private boolean isCrashWithoutCall() {
         return failure.source().inKernel() && failure.call() == 0;
@@ -142,7 +142,8 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     public Outcome runOn(Runner runner, int leakReadings) {
         // A failure at a call shows without the leak check.
         boolean needsLeakCheck = failure.call() == 0 && leakReadings > 0;
-        return needsLeakCheck ? runner.check(earlier, program, leakReadings)
+        return needsLeakCheck
+                ? runner.check(earlier, program, leakReadings)
                 : runner.run(earlier, program, /* profile= */ false);
     }
 

@@ -79,7 +79,8 @@ public final class Noise {
         return switch (sighting) {
             case SHOWN -> new Decision<V>(Cause.BASE, tried.get(tried.size() - 1), tried.size());
             case UNKNOWN -> new Decision<V>(Cause.UNKNOWN, /* witness= */ null, tried.size() - 1);
-            case ABSENT -> new Decision<V>(repeatOnPatched(tried, onPatched, repeats, stop), /* witness= */ null, tried.size());
+            case ABSENT ->
+                new Decision<V>(repeatOnPatched(tried, onPatched, repeats, stop), /* witness= */ null, tried.size());
         };
     }
 
@@ -91,7 +92,8 @@ public final class Noise {
     /**
      * Runs variants on the patched kernel until enough of them have shown the difference, or too few are left for that.
      */
-    private static <V extends Object> Cause repeatOnPatched(List<V> variants, Predicate<V> onPatched, int repeats, Stop stop) {
+    private static <V extends Object> Cause repeatOnPatched(
+            List<V> variants, Predicate<V> onPatched, int repeats, Stop stop) {
         int stillNeeded = repeats;
         for (int next = 0; stillNeeded > 0 && stillNeeded <= variants.size() - next; next++) {
             if (stop.shouldStop()) {

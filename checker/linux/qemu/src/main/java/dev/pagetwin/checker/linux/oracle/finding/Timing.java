@@ -193,7 +193,8 @@ public final class Timing {
             Finding part = finding.through(program);
             for (int call = part.program().calls().size() - 1; call >= 0; call--) {
                 int index = call;
-                groups.add(() -> withOneCallRetimed(runner, part, index, firstPhaseLimit).map(finding::startingWith));
+                groups.add(() ->
+                        withOneCallRetimed(runner, part, index, firstPhaseLimit).map(finding::startingWith));
             }
         }
         groups.add(() -> withAllCallsShifted(finding).takeWhile(variant -> runner.cost() < secondPhaseLimit));

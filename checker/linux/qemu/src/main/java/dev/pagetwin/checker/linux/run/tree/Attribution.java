@@ -148,7 +148,8 @@ final class Attribution {
         try (KernelBuilder builder = leading.target().builder(context.withProgress(progress));
                 Guests guests = new Guests()) {
             // after() is the source tree once that patch is applied.
-            Build build = builder.build(series, series.patches().get(version - 1).after());
+            Build build =
+                    builder.build(series, series.patches().get(version - 1).after());
             progress.at("testing", /* steps= */ 0, /* max= */ 0);
             for (Question question : servedQuestions) {
                 testVersion(question, version, guests.runner(question.session().vm(build)));

@@ -102,7 +102,12 @@ record BuiltSeries(
                 summary.caveat("the base does not build");
                 summary.line(Topic.BASE, "without a base, warnings and the patches before the last are not checked");
                 return reportBuilds(
-                        target, series, builder, /* base= */ null, buildDespiteBrokenBase(builder, series, baseError), summary);
+                        target,
+                        series,
+                        builder,
+                        /* base= */ null,
+                        buildDespiteBrokenBase(builder, series, baseError),
+                        summary);
             }
         }
         return reportBuilds(target, series, builder, base, builder.build(series, series.patched()), summary);

@@ -119,7 +119,9 @@ record CoverageStage(KernelPair pair) {
                 budgets.index(),
                 UnaryOperator.identity(),
                 ChangeResults.Policy.LENIENT,
-                incomplete, /* firstTransitions= */ List.of(), /* sourceFunctions= */ Set.of());
+                incomplete,
+                /* firstTransitions= */ List.of(),
+                /* sourceFunctions= */ Set.of());
         VmConfig vm = base.vm().withChangedCode(wanted);
         List<State> hits = new ArrayList<>();
         try (Guests guests = new Guests()) {
@@ -129,7 +131,13 @@ record CoverageStage(KernelPair pair) {
             BaseFailures failures = finishedRun == null
                     ? BaseFailures.NONE
                     : finishedRun.judge().baseFailures();
-            return new SeriesResults(/* tests= */ List.of(), /* ran= */ new BitSet(), /* ranOnBase= */ runner.coverage(), /* samples= */ List.of(), hits, failures);
+            return new SeriesResults(
+                    /* tests= */ List.of(),
+                    /* ran= */ new BitSet(),
+                    /* ranOnBase= */ runner.coverage(),
+                    /* samples= */ List.of(),
+                    hits,
+                    failures);
         }
     }
 

@@ -81,7 +81,8 @@ final class LinuxRun {
     KernelReport check(UserTests tests) {
         if (!hasSeries()) {
             return runWithoutSeries(
-                    run -> tests.runThenSearch(run, forUserTests(run), () -> searchWithoutSeries(run)), DEFAULT_PASS_MESSAGE);
+                    run -> tests.runThenSearch(run, forUserTests(run), () -> searchWithoutSeries(run)),
+                    DEFAULT_PASS_MESSAGE);
         }
         PatchCoverage coverage = readCoverage();
         if (!isWorthSearching(coverage)) {
@@ -125,7 +126,8 @@ final class LinuxRun {
     /** Runs the one search that the request describes. */
     KernelReport explore(ExploreRequest request) {
         if (!hasSeries()) {
-            return runWithoutSeries(run -> new KernelSearch(run).explore(request, ChangeResults.Policy.LENIENT), DEFAULT_PASS_MESSAGE);
+            return runWithoutSeries(
+                    run -> new KernelSearch(run).explore(request, ChangeResults.Policy.LENIENT), DEFAULT_PASS_MESSAGE);
         }
         KernelPair pair = KernelPair.bootForSearch(session, readCoverage(), guests);
         return testOnce(pair, run -> new KernelSearch(run).explore(request, pair.policy()));
@@ -252,7 +254,8 @@ final class LinuxRun {
         writeLcov(coverage);
         RunContext context = session.context();
         // The gate is the coverage that the user requires for a PASS.
-        List<TestResult> withCoverage = summary.addCoverage(results, coverage, session.request().gate(), context.stop());
+        List<TestResult> withCoverage =
+                summary.addCoverage(results, coverage, session.request().gate(), context.stop());
         KernelReport decided = summary.report(withCoverage, context, passMessage);
         // Prints the verdict, and then finds the patch that causes each failure.
         return session.attribution().answer(decided);
@@ -263,7 +266,8 @@ final class LinuxRun {
         writeLcov(CoverageReport.EMPTY);
         VmConfig vm = session.vm(kernels.patched());
         session.run(vm, guests.runner(vm), /* base= */ null, command);
-        List<TestResult> withLineNumbers = summary.tests().stream().map(kernels::withLines).toList();
+        List<TestResult> withLineNumbers =
+                summary.tests().stream().map(kernels::withLines).toList();
         return summary.report(withLineNumbers, session.context(), passMessage);
     }
 

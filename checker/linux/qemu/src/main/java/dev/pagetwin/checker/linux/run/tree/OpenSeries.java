@@ -64,7 +64,10 @@ final class OpenSeries implements OpenKernel {
      */
     @Override
     public RunResult run(UserTests tests, RunContext context) {
-        return run(tests, context, (linuxRun, compiledTests) -> linuxRun.run(compiledTests).brief());
+        return run(
+                tests,
+                context,
+                (linuxRun, compiledTests) -> linuxRun.run(compiledTests).brief());
     }
 
     /**
@@ -77,7 +80,8 @@ final class OpenSeries implements OpenKernel {
             BuiltSeries built = kernels;
             Series series = built == null ? readSeries() : built.series();
             describeSeries(series, summary);
-            UserTests tests = userTests.compile(programBuilder(series.patched(), context), series.changes(), /* selftests= */ List.of());
+            UserTests tests = userTests.compile(
+                    programBuilder(series.patched(), context), series.changes(), /* selftests= */ List.of());
             return command.apply(prepareRun(series, /* modelFailures= */ List.of(), context, summary), tests);
         } catch (SetupException e) {
             throw asCommandError(e, context);
@@ -153,7 +157,8 @@ final class OpenSeries implements OpenKernel {
     }
 
     /** Returns a {@link LinuxRun} on the kernels. They are built first, unless an earlier command has built them. */
-    private LinuxRun prepareRun(Series series, List<TestResult> modelFailures, RunContext context, KernelSummary summary) {
+    private LinuxRun prepareRun(
+            Series series, List<TestResult> modelFailures, RunContext context, KernelSummary summary) {
         BuiltSeries built = kernels;
         if (built == null) {
             built = build(series, context);

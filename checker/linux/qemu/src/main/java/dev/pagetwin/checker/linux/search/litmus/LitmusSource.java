@@ -204,7 +204,8 @@ final class LitmusSource implements Source {
             // without delays is a single run.
             boolean isPassedSingleRun = job.delays().isEmpty() && runs.count() > 0;
             if (checksLeaks && (showsSomethingNew || isPassedSingleRun)) {
-                singleRuns.addFirst(new CaseJob(testCase, new LeakCheck(List.of(runs.program()), /* transitions= */ List.of())));
+                singleRuns.addFirst(
+                        new CaseJob(testCase, new LeakCheck(List.of(runs.program()), /* transitions= */ List.of())));
             }
         }
     }

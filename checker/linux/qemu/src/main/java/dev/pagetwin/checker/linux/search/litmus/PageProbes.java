@@ -308,7 +308,8 @@ final class PageProbes {
         boolean startedFromSnapshot = callsAtSnapshot != 0 && observeNumber > callsAtSnapshot;
         // pauseAfter() runs the calls up to the snapshot, or restores the snapshot if it exists already.
         boolean isAtSnapshot = startedFromSnapshot
-                && runner.pauseAfter(/* earlier= */ null, program.first(callsAtSnapshot)).paused();
+                && runner.pauseAfter(/* earlier= */ null, program.first(callsAtSnapshot))
+                        .paused();
         if (!isAtSnapshot) {
             runner.reset(program.setup());
         }

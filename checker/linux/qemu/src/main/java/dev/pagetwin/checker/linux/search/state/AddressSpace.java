@@ -180,7 +180,8 @@ public final class AddressSpace {
             windows.add(folio(mm));
             for (int va : mapping.windows()) {
                 Range window = new Range(mm, va, mapping.size());
-                boolean hasVma = samples(window).stream().anyMatch(page -> vma(page).mapped());
+                boolean hasVma =
+                        samples(window).stream().anyMatch(page -> vma(page).mapped());
                 if (hasVma) {
                     windows.add(window);
                 }

@@ -170,7 +170,9 @@ final class CoveringArray {
             }
             for (Value third : others) {
                 // Requiring a later dimension for the third value visits each triple only once.
-                if (third.dimension() > second.dimension() && third.dimension() != value.dimension() && describesPage(third)) {
+                if (third.dimension() > second.dimension()
+                        && third.dimension() != value.dimension()
+                        && describesPage(third)) {
                     action.accept(encode(value.id(), second.id(), third.id()));
                 }
             }

@@ -95,7 +95,8 @@ public final class FaultInjection implements Source {
                 .map(FaultInjection::withoutChosenFailure)
                 .distinct()
                 .collect(Collectors.toCollection(ArrayDeque::new));
-        this.calls = new CorpusQueue(corpus, /* maxTurns= */ Injection.values().length, FaultInjection::allowsInjection);
+        this.calls =
+                new CorpusQueue(corpus, /* maxTurns= */ Injection.values().length, FaultInjection::allowsInjection);
     }
 
     /** Returns a seed whose last move no longer says which allocation fails, or when the process is killed. */

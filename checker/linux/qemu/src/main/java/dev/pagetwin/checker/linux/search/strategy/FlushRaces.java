@@ -111,7 +111,8 @@ final class FlushRaces implements Source {
         /** Returns false, and runs no schedule, if the race is impossible or misses the patch. */
         private boolean tryRace(Worker worker, State state, AddressSpace space, Move variant) {
             Call testedCall = RaceRunner.forThread(space.place(variant), /* thread= */ 0);
-            Call partnerCall = RaceRunner.forThread(space.place(partner().with(Arg.MM, testedCall.mm())), /* thread= */ 1);
+            Call partnerCall =
+                    RaceRunner.forThread(space.place(partner().with(Arg.MM, testedCall.mm())), /* thread= */ 1);
             Race race = Race.of(space, CPUS, List.of(testedCall, partnerCall));
             if (race == null) {
                 return false;

@@ -174,7 +174,8 @@ final class RacePlanner {
         // the whole folio.
         Part samePart = tested.part() == Part.WHOLE || tested.part() == Part.GIVEN ? Part.HEAD : tested.part();
         List<Move> moves = new ArrayList<>();
-        List<Move> possibleMoves = Alphabet.of(corpus.kernels().features(), state).all();
+        List<Move> possibleMoves =
+                Alphabet.of(corpus.kernels().features(), state).all();
         for (Move move : dice.shuffled(possibleMoves)) {
             boolean overlaps = move.part() == samePart
                     || (move.part() == Part.WHOLE && !move.type().access());

@@ -128,7 +128,8 @@ public final class DeletedLines {
         }
         List<Gap> gaps = new ArrayList<>();
         for (Gap gap : ofBase.gaps()) {
-            gaps.add(new Gap(countedAsDeleted(gap.lines()), gap.wholeFunction(), gap.condition(), /* knobs= */ List.of()));
+            gaps.add(new Gap(
+                    countedAsDeleted(gap.lines()), gap.wholeFunction(), gap.condition(), /* knobs= */ List.of()));
         }
         return report.with(hunks, gaps);
     }

@@ -135,7 +135,8 @@ public final class PatchCoverage {
             for (HunkProbes hunk : hunks) {
                 boolean hasChangedCode = hunk.inSource() && !hunk.sites().isEmpty();
                 if (hasChangedCode && layout.mattersTo(wordsOfHunk(hunk.path(), hunk.hunk()), tree.options())) {
-                    SourceLine firstChangedLine = new SourceLine(hunk.path(), hunk.sites().get(0).line());
+                    SourceLine firstChangedLine =
+                            new SourceLine(hunk.path(), hunk.sites().get(0).line());
                     notes.add(firstChangedLine + " " + layout.advice());
                     // One note for each layout is enough.
                     break;

@@ -204,8 +204,10 @@ final class Reachability {
                         .filter(declaration -> declaration.isNamedFile() && declaration.names(name))
                         .toList();
                 List<Unit> users = otherUses(file, name, handled);
-                handled.forEach(declaration -> unusedInterfaces.add(declaration.kind().text() + " " + declaration.name()));
-                if (handled.stream().anyMatch(this::isOpened) || users.stream().anyMatch(unit -> canRunUnit(file, unit))) {
+                handled.forEach(
+                        declaration -> unusedInterfaces.add(declaration.kind().text() + " " + declaration.name()));
+                if (handled.stream().anyMatch(this::isOpened)
+                        || users.stream().anyMatch(unit -> canRunUnit(file, unit))) {
                     return true;
                 }
                 foundUse |= !handled.isEmpty() || !users.isEmpty();

@@ -306,7 +306,9 @@ public final class Stacks {
         for (ElfSymbol symbol : code) {
             Long next = starts.higher(symbol.address());
             long size = next == null ? 0 : next - symbol.address();
-            symbolsByName.computeIfAbsent(symbol.name(), name -> new ArrayList<>()).add(new Symbol(symbol.address(), size));
+            symbolsByName
+                    .computeIfAbsent(symbol.name(), name -> new ArrayList<>())
+                    .add(new Symbol(symbol.address(), size));
         }
         return symbolsByName;
     }

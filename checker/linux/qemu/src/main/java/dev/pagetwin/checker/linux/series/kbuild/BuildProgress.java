@@ -59,8 +59,8 @@ final class BuildProgress {
      */
     Consumer<List<String>> compiling(Path tree, List<String> objects) {
         Map<String, Long> work = new HashMap<>();
-        objects.forEach(stem ->
-                work.put(stem, estimateWork(stem, tree.resolve(stem + ".c").toFile().length())));
+        objects.forEach(stem -> work.put(
+                stem, estimateWork(stem, tree.resolve(stem + ".c").toFile().length())));
         long start = System.nanoTime();
         return started -> compiled(work, started, (System.nanoTime() - start) / 1e9);
     }

@@ -77,7 +77,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
 
     /** Runs a Kconfig target, such as allnoconfig, with the options in the file {@code request}. */
     void configure(String target, Path request) throws IOException {
-        requireNoError(runner().run(NO_ENVIRONMENT, makeCommand("KCONFIG_ALLCONFIG=" + request, target), "configuring"));
+        requireNoError(
+                runner().run(NO_ENVIRONMENT, makeCommand("KCONFIG_ALLCONFIG=" + request, target), "configuring"));
     }
 
     /** Builds the host's tools and the generated headers. */
@@ -136,7 +137,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
      * the {@code edited} files may have changed since the last Image.
      */
     int relink(Set<String> edited) throws IOException {
-        MakeOutput output = runner().run(NO_ENVIRONMENT, replayCommand("--relink", edited), "compiling the changed files");
+        MakeOutput output =
+                runner().run(NO_ENVIRONMENT, replayCommand("--relink", edited), "compiling the changed files");
         if (output.status() == NOT_RECORDED) {
             return image(edited);
         }
@@ -190,7 +192,11 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     private void requireKernel(MakeOutput output) throws IOException {
         for (String product : List.of(IMAGE, "vmlinux")) {
             if (output.status() != 0 || !Files.isRegularFile(workspace.objects().resolve(product))) {
-                throw new CompileError("; make left no " + product, runner().saveLog(output), /* output= */ List.of(), /* sources= */ Set.of());
+                throw new CompileError(
+                        "; make left no " + product,
+                        runner().saveLog(output),
+                        /* output= */ List.of(),
+                        /* sources= */ Set.of());
             }
         }
     }
@@ -240,7 +246,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         recovery.beginWriting();
         // The script caches its work at this path. The path is among the recorded sub-makes, so the next whole make
         // deletes it too.
-        Path scriptCache = Files.createDirectories(workspace.recordedSteps()).resolve("layout-" + Digest.of(layoutRecipe()));
+        Path scriptCache =
+                Files.createDirectories(workspace.recordedSteps()).resolve("layout-" + Digest.of(layoutRecipe()));
         // The prefix makes the script hold the writer lock, so that a later build can wait for it if pagetwin is
         // killed. After it comes "bash -c SCRIPT NAME ARGUMENTS".
         List<String> command = new ArrayList<>(workspace.writerLock().commandPrefix());

@@ -360,7 +360,8 @@ public final class Snapshot {
                 throw new BadInput(file + ": links to " + target + ", which is outside the tree");
             }
             // The text of a link is its target, relative to the link's directory.
-            String relativeTarget = target.equals(parent) ? "." : parent.relativize(target).toString();
+            String relativeTarget =
+                    target.equals(parent) ? "." : parent.relativize(target).toString();
             return new Overlay.Entry(Overlay.Kind.SYMLINK, relativeTarget);
         }
         if (!Files.isRegularFile(file)) {

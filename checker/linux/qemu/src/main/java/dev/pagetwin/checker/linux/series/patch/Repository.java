@@ -40,7 +40,8 @@ final class Repository {
 
     /** Adds the staged and unstaged changes and the new source files as one patch, if there are any. */
     void uncommitted(Versions versions) throws IOException {
-        boolean hasCommits = git.run(/* input= */ "", "rev-parse", "--verify", "HEAD").succeeded();
+        boolean hasCommits =
+                git.run(/* input= */ "", "rev-parse", "--verify", "HEAD").succeeded();
         if (!hasCommits) {
             return;
         }

@@ -25,6 +25,7 @@ final class DebugEntries {
 
     /** The largest values of the one-byte and the two-byte form. */
     private static final int MAX_DATA1 = 0xff;
+
     private static final int MAX_DATA2 = 0xffff;
     /** The size of the header of a DWARF 5 compilation unit, after which its entries begin. */
     private static final int HEADER_BYTES = 12;

@@ -51,6 +51,7 @@ final class LineProgram {
     private final ElfObject object;
     /** The old section. Its position is the next byte to read. */
     private final ByteBuffer in;
+
     private final List<String> files = new ArrayList<>();
 
     /** The state machine's register for the number of the source file. */

@@ -41,7 +41,14 @@ public record Change(
 
     private static Finding counterexample(Program whole, int call, Difference shown) {
         String message = "is " + shown.now() + ", was " + shown.was();
-        Failure failure = new Failure(Failure.Kind.CHANGE, shown.observable().toString(), call, message, /* detail= */ "", /* mismatch= */ null, /* amount= */ 0);
+        Failure failure = new Failure(
+                Failure.Kind.CHANGE,
+                shown.observable().toString(),
+                call,
+                message,
+                /* detail= */ "",
+                /* mismatch= */ null,
+                /* amount= */ 0);
         return new Finding(whole, failure);
     }
 

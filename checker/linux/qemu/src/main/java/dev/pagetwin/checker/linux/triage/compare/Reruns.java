@@ -107,7 +107,8 @@ final class Reruns {
         // The difference must repeat with every disturbance. So allMatch() stops at the first miss, which saves the
         // remaining runs.
         return Disturbance.FEW.stream()
-                .allMatch(variant -> Noise.decide(Stream.of(variant), shownOnBase, repeats, /* repeats= */ 1, comparer.stop())
+                .allMatch(variant -> Noise.decide(
+                                Stream.of(variant), shownOnBase, repeats, /* repeats= */ 1, comparer.stop())
                         .isReal());
     }
 

@@ -108,7 +108,8 @@ final class MainFunction {
         if (checksFault || seen.stream().anyMatch(MainFunction::faulted)) {
             add("catch_faults();");
         }
-        boolean hasSeveralProcesses = calls.stream().anyMatch(call -> call.type() == CallType.FORK || call.type() == CallType.EXIT);
+        boolean hasSeveralProcesses =
+                calls.stream().anyMatch(call -> call.type() == CallType.FORK || call.type() == CallType.EXIT);
         if (hasSeveralProcesses) {
             lines.add("supervise();");
         }

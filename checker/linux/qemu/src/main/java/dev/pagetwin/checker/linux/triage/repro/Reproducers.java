@@ -94,8 +94,8 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         }
         require(KtapResult.OK, run(base, files, setup), "on the base");
 
-        String note = "It has " + program.source().lines().count() + " lines, " + (kernelHasStopped ? "does not end" : "fails")
-                + " with the patch and passes on the base.";
+        String note = "It has " + program.source().lines().count() + " lines, "
+                + (kernelHasStopped ? "does not end" : "fails") + " with the patch and passes on the base.";
         if (!arguments.isEmpty()) {
             note += "\nIts arguments in the guest: " + String.join(" ", arguments);
         }

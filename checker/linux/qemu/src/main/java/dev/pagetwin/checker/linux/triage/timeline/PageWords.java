@@ -79,7 +79,8 @@ final class PageWords {
         this.procfs = PageState.of(program, trace, index).get(0);
         long descriptor = descriptors[basePage];
         GuestState stateAtCall = trace.states().get(index);
-        AbstractPage fromPlugin = stateAtCall == null ? null : GuestPages.find(stateAtCall, procfs, descriptor, pageSize);
+        AbstractPage fromPlugin =
+                stateAtCall == null ? null : GuestPages.find(stateAtCall, procfs, descriptor, pageSize);
         // The call covers a single page, hence get(0).
         this.order = ObservedPage.of(program, trace, index).get(0).mappedOrder();
         this.frameOrEntry = PageState.frameOrSwapEntry(trace, index);
@@ -132,8 +133,9 @@ final class PageWords {
      * if there is none.
      */
     static PageReading leakedSlots(GuestState pluginState, boolean readsSavedTags) {
-        List<GuestState.Slot> leaked =
-                pluginState.slots().stream().filter(slot -> isLeaked(slot, pluginState)).toList();
+        List<GuestState.Slot> leaked = pluginState.slots().stream()
+                .filter(slot -> isLeaked(slot, pluginState))
+                .toList();
         Map<PageField, String> words = allFieldsClear();
         String name = "";
         if (!leaked.isEmpty()) {

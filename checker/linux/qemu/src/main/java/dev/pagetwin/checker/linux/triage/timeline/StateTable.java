@@ -146,7 +146,8 @@ public record StateTable(
      * The pages that have changed between two calls. With {@code includeUnchanged}, unchanged pages are included too,
      * unless they are <i>vacant</i>. A vacant page has no PTE, folio or slot.
      */
-    private static SortedSet<PageAddress> changedPages(Timeline timeline, int previous, int call, boolean includeUnchanged) {
+    private static SortedSet<PageAddress> changedPages(
+            Timeline timeline, int previous, int call, boolean includeUnchanged) {
         SortedSet<PageAddress> changed = new TreeSet<>();
         timeline.after(call).forEach((address, now) -> {
             PageReading before = timeline.after(previous).getOrDefault(address, PageReading.UNREAD);
@@ -255,9 +256,12 @@ public record StateTable(
         return List.copyOf(differences.values());
     }
 
-    /** Describes the differing fields of a page on one kernel, such as {@code PTE writable; folio without dirty}. The fields are grouped by what they describe, such as the PTE or the folio.
+    /**
+     * Describes the differing fields of a page on one kernel, such as {@code PTE writable; folio without dirty}. The
+     * fields are grouped by what they describe, such as the PTE or the folio.
      *
-     * @param other the same page on the other kernel */
+     * @param other the same page on the other kernel
+     */
     private static String describe(PageReading page, PageReading other, List<PageField> fields) {
         StringJoiner text = new StringJoiner("; ");
         for (PageField.Group group : PageField.Group.values()) {

@@ -193,9 +193,12 @@ final class TimelineReader {
         return Trace.End.PAUSED;
     }
 
-    /** Continues the paused run, and returns the data and tags of each page that can be read without a fault. Sets {@link #sensitive} if a page holds a wrong value that may come from another process.
+    /**
+     * Continues the paused run, and returns the data and tags of each page that can be read without a fault. Sets
+     * {@link #sensitive} if a page holds a wrong value that may come from another process.
      *
-     * @param observations the probes that have already run */
+     * @param observations the probes that have already run
+     */
     private Map<PageAddress, Content> readContents(
             Vm vm, Pause pause, List<Call> observations, Map<PageAddress, PageWords> observed) {
         List<Call> probes = new ArrayList<>(observations);

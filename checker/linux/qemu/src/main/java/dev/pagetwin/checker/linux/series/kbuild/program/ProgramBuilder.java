@@ -104,7 +104,11 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
                 Directories.withTemporary(scratch, work -> archive.file(path, compile(program, builds, work)));
             } else {
                 archive.file(path, Files.readAllBytes(program.file()));
-                addLibraries(program.file(), /* object= */ program.file().toRealPath(), archive, /* added= */ new HashSet<>());
+                addLibraries(
+                        program.file(),
+                        /* object= */ program.file().toRealPath(),
+                        archive,
+                        /* added= */ new HashSet<>());
             }
         } catch (IOException e) {
             throw new BadInput(program.file() + ": cannot be built, " + Output.reason(e));
@@ -229,7 +233,8 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         String file = String.join(" ", files);
         Toolchain tools = setup.toolchain();
         Path libc = setup.libc();
-        progress.at(step.equals("headers") ? "installing the headers" : "compiling " + file, /* steps= */ 0, /* max= */ 0);
+        progress.at(
+                step.equals("headers") ? "installing the headers" : "compiling " + file, /* steps= */ 0, /* max= */ 0);
         // The script may run the compiler and the host's tools, read the libc and the headers, and write only to work.
         Sandbox sandbox =
                 HostTools.visibleIn(tools.sandbox()).reading(libc, headers).writing(work);
