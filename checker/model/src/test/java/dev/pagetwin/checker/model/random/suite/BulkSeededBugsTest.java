@@ -44,7 +44,7 @@ class BulkSeededBugsTest {
             bulk/SwapInRuns | k.mms.vmaRunLength(mm, va, limitToBlock(at, max)) | limitToBlock(at, max)
             bulk/PteRuns | Math.min(PageTables.BLOCK - | Math.min(PageTables.BLOCK + 1 -
             bulk/Bulk | granule = 0; granule < granules; | granule = 0; granule < granules - 1;
-            arch/mte/store/Slab | chunks[object >>> shift] | chunks[0]
+            arch/mte/store/Slab | chunks[object >>> objectsPerChunkLog2] | chunks[0]
             arch/mte/store/Slab | Arrays.copyOf(chunks, | Arrays.copyOf(new byte[0][],
             arch/mte/store/Slab | INT.get(chunk(object), | INT.get(chunk(0),
             arch/mte/store/SlabTagStore | slab.free(object); | ''
@@ -80,7 +80,7 @@ class BulkSeededBugsTest {
     @Test
     void aFastLoopThatIsSkippedIsNoPass() throws Exception {
         try (SeededBulkLoader loader =
-                SeededBulkLoader.compile(directory, "bulk/ZapRuns", "!swapped && !pins &&", "false &&")) {
+                SeededBulkLoader.compile(directory, "bulk/ZapRuns", "!swapped && !anyPins &&", "false &&")) {
             assertThatThrownBy(() -> loader.loadClass(WithBug.class.getName())
                             .getMethod("runFastLoops")
                             .invoke(null))
