@@ -43,7 +43,6 @@ final class BaseKnowledge {
      */
     boolean lacksACall(Runner base, Finding finding) {
         Capabilities ofBase = features(base);
-        // lacks() names a feature that the program needs and the kernel does not have, or returns null.
         return finding.programs().stream().anyMatch(program -> ofBase.lacks(program) != null);
     }
 

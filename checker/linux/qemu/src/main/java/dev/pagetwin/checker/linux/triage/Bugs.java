@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A full triage by the {@link Judge} is slow, and a broken kernel fails many programs in the same way. So
  * {@link #add(Finding)} takes the shortcuts first. It drops a leak that turns out to be a cache filling up, and accepts
  * a failure that is plainly known. If a failure has the title of a new bug that was already judged, it only raises that
- * bug's count. A <i>raw</i> finding is a failure whose program is not shrunk yet.
+ * bug's count.
  */
 public final class Bugs {
     /**
@@ -30,10 +30,7 @@ public final class Bugs {
     private final Listener listener;
 
     private final List<Bug> bugs = new ArrayList<>();
-    /**
-     * The signatures for which {@link #mayBeAnotherBug} has granted an extra triage. No signature gets a second extra
-     * triage.
-     */
+    /** The signatures that {@link #grantExtraTriage} has granted an extra triage. */
     private final Set<Signature> retriedSignatures = new HashSet<>();
 
     /** Follows the work on failures. */
@@ -83,25 +80,25 @@ public final class Bugs {
     /**
      * Adds a failure as the search has found it, and returns its bug. Returns null if it was only a cache that filled.
      */
-    public @Nullable Bug add(Finding raw) {
-        if (judge.isCache(raw)) {
+    public @Nullable Bug add(Finding unshrunk) {
+        if (judge.isCache(unshrunk)) {
             return null;
         }
-        Judgement.Known known = judge.alreadyKnown(raw);
+        Judgement.Known known = judge.alreadyKnown(unshrunk);
         if (known != null) {
             // The finding's program is not shrunk, so its prerequisites mean nothing.
-            return mergeOrAdd(Signature.of(raw.failure()), new TriageResult(known, List.of()));
+            return mergeOrAdd(Signature.of(unshrunk.failure()), new TriageResult(known, List.of()));
         }
         List<Bug> sameTitle = bugs.stream()
-                .filter(bug -> bug.isNew() && bug.finding().failure().sameAs(raw.failure()))
+                .filter(bug -> bug.isNew() && bug.finding().failure().sameAs(unshrunk.failure()))
                 .toList();
-        int shrinks = raw.failure().source() == Failure.Source.OBSERVATION ? SHRINKS_PER_NEW_FAILURE : 1;
+        int shrinks = unshrunk.failure().source() == Failure.Source.OBSERVATION ? SHRINKS_PER_NEW_FAILURE : 1;
         boolean hasEnoughExamples = sameTitle.stream().mapToInt(Bug::count).sum() >= shrinks;
-        if (hasEnoughExamples && !mayBeAnotherBug(raw, sameTitle)) {
+        if (hasEnoughExamples && !grantExtraTriage(unshrunk, sameTitle)) {
             return seenAgain(sameTitle.get(0));
         }
-        Runnable discardSaved = listener.save(raw);
-        TriageResult result = judge.triage(raw, /* shrink= */ true);
+        Runnable discardSaved = listener.save(unshrunk);
+        TriageResult result = judge.triage(unshrunk, /* shrink= */ true);
         Bug bug = mergeOrAdd(result.judgement().finding().signature(), result);
         if (bug.known() || bug.count() > 1) {
             discardSaved.run();
@@ -110,18 +107,20 @@ public final class Bugs {
     }
 
     /**
-     * Whether a failure deserves its own triage, although new bugs with its title exist. Two things must hold. First,
-     * none of those bugs covers the failure: each needs a prerequisite (a feature) that the failing program does not
-     * use. Second, merging could hide a real bug. That is so if a baseline file accepts all those bugs or is likely to.
-     * It is also so if the program tests a {@link Promise}, a guarantee of the kernel's ABI, since each test case of a
-     * promise can be a separate bug.
+     * Grants a failure its own triage although new bugs with its title exist, if merging it with them could hide a real
+     * bug. Each signature is granted at most one extra triage.
      */
-    private boolean mayBeAnotherBug(Finding raw, List<Bug> sameTitle) {
+    private boolean grantExtraTriage(Finding unshrunk, List<Bug> sameTitle) {
+        // If a baseline file accepts all those bugs, or is likely to, a failure that is merged with them goes unnoticed.
         boolean mayBeAccepted = sameTitle.stream()
-                .allMatch(bug -> raw.failure().source() == Failure.Source.BASE || judge.listed(bug.finding()));
-        return (mayBeAccepted || Promise.isTest(raw.program()))
-                && sameTitle.stream().noneMatch(bug -> bug.signature().covers(raw.signature()))
-                && retriedSignatures.add(raw.signature());
+                .allMatch(bug -> unshrunk.failure().source() == Failure.Source.BASE || judge.listed(bug.finding()));
+        // A promise is a guarantee of the kernel's ABI, and each of its test cases can be a separate bug.
+        boolean mergingCouldHideBug = mayBeAccepted || Promise.isTest(unshrunk.program());
+        if (!mergingCouldHideBug) {
+            return false;
+        }
+        boolean isCovered = sameTitle.stream().anyMatch(bug -> bug.signature().covers(unshrunk.signature()));
+        return !isCovered && retriedSignatures.add(unshrunk.signature());
     }
 
     /** Counts a judged failure with the first bug that covers it, or adds a bug for it. */

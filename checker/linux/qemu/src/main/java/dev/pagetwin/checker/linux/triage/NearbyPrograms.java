@@ -19,12 +19,16 @@ import java.util.stream.Stream;
 
 /**
  * Lists the programs that differ from a given one by one edit: a call is dropped, narrowed to half of its range, moved
- * or added. {@link BaseInquiry} runs them on the kernel without the patch, to see whether that kernel shows the same
+ * or added. {@link NearbyInquiry} runs them on the kernel without the patch, to see whether that kernel shows the same
  * bug in a similar program. Calls that race form one step, and are dropped or moved together.
  */
 final class NearbyPrograms {
     /** The value that an added call stores. Shrunk programs store 1. */
     private static final int STORED_VALUE = 2;
+
+    // The numbers of the processes that a fork can create. A program starts with process 0.
+    private static final int SECOND_PROCESS = 1;
+    private static final int THIRD_PROCESS = 2;
 
     private final Program program;
     private final List<Step> steps;
@@ -42,11 +46,11 @@ final class NearbyPrograms {
     static Stream<Program> of(Program program, List<Call> suspects, Capabilities kernel) {
         NearbyPrograms nearby = new NearbyPrograms(program);
         List<Supplier<List<Program>>> edits = new ArrayList<>();
-        edits.add(nearby::dropped);
-        edits.add(nearby::narrowed);
-        suspects.forEach(call -> edits.add(() -> nearby.added(call)));
+        edits.add(nearby::withOneStepDropped);
+        edits.add(nearby::withOneRangeHalved);
+        suspects.forEach(call -> edits.add(() -> nearby.withCallAdded(call)));
         edits.add(nearby::withOneStepMoved);
-        nearby.callsToAdd().forEach(call -> edits.add(() -> nearby.added(call)));
+        nearby.callsToAdd().forEach(call -> edits.add(() -> nearby.withCallAdded(call)));
         return edits.stream()
                 .flatMap(edit -> edit.get().stream())
                 .distinct()
@@ -55,7 +59,7 @@ final class NearbyPrograms {
                 .filter(edited -> kernel.lacks(edited) == null && edited.equals(edited.defined()));
     }
 
-    private List<Program> dropped() {
+    private List<Program> withOneStepDropped() {
         List<Program> programs = new ArrayList<>();
         for (int index = 0; index < steps.size(); index++) {
             List<Step> edited = new ArrayList<>(steps);
@@ -70,7 +74,7 @@ final class NearbyPrograms {
      * process its range piece by piece. The unpatched kernel then reaches the same state only if the call is given a
      * single piece.
      */
-    private List<Program> narrowed() {
+    private List<Program> withOneRangeHalved() {
         List<Program> programs = new ArrayList<>();
         for (int index = 0; index < program.calls().size(); index++) {
             int length = program.calls().get(index).get(Arg.LEN);
@@ -107,17 +111,17 @@ final class NearbyPrograms {
     }
 
     /** The programs with this call inserted at each position, from the end backwards, on each likely range of pages. */
-    private List<Program> added(Call call) {
+    private List<Program> withCallAdded(Call call) {
         List<Program> programs = new ArrayList<>();
         for (int position = steps.size(); position >= 0; position--) {
             for (Range pages : pagesAround(position)) {
-                Call placed = place(call, pages);
+                Call adapted = adapt(call, pages);
                 // Enlarge the program's address space if the call needs that.
                 int size = Math.max(
-                        program.setup().get(Arg.PAGES), placed.destination().end());
+                        program.setup().get(Arg.PAGES), adapted.destination().end());
                 if (size <= Arg.PAGES.max()) {
                     List<Step> edited = new ArrayList<>(steps);
-                    edited.add(position, new Step(placed));
+                    edited.add(position, new Step(adapted));
                     programs.add(Program.of(program.setup().with(Arg.PAGES, size), edited));
                 }
             }
@@ -141,14 +145,15 @@ final class NearbyPrograms {
      * creates a process that the program does not use yet. If it is a move, its destination lies beyond all other
      * pages. Arguments that the call does not take are ignored.
      */
-    private Call place(Call call, Range pages) {
+    private Call adapt(Call call, Range pages) {
         boolean forks = program.calls().stream().anyMatch(other -> other.type() == CallType.FORK);
         boolean migrates = program.uses(Arg.NODE);
+        // A migration goes to node 1, or back to node 0 if the program already uses node 1.
         return AddressSpace.on(call, pages)
                 .with(Arg.RACE, 0)
                 .with(Arg.DELAY, 0)
                 .with(Arg.RESUME, 0)
-                .with(Arg.CHILD, forks ? 2 : 1)
+                .with(Arg.CHILD, forks ? THIRD_PROCESS : SECOND_PROCESS)
                 .with(Arg.TO, program.setup().get(Arg.PAGES))
                 .with(Arg.NODE, !migrates)
                 .with(Arg.SWAP, program.setup().get(Arg.SWAP))

@@ -1,0 +1,156 @@
+package dev.pagetwin.checker.linux.triage;
+
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.finding.ProgramSlice;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Range;
+import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.Violation;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * The edits of the {@link Shrinker} that drop calls from the failing program. Each edit is offered to the
+ * {@link ShrinkingCase}, which adopts it if the failure remains. So {@code current.program()} may change after each try.
+ *
+ * <p>A <i>step</i> is one call, or calls that race and can only be dropped together.
+ */
+final class CallDropper {
+    /** Only a program with more steps than this is worth {@link #dropWholeCallTypes}. */
+    private static final int MANY_STEPS = 24;
+
+    private final ShrinkingCase current;
+
+    CallDropper(ShrinkingCase current) {
+        this.current = current;
+    }
+
+    /**
+     * Drops the calls that the {@link CallTable} marks as slow. This is done early, because one slow call would cost as
+     * much as all other calls together in each later run.
+     */
+    void dropSlowCalls() {
+        List<Step> steps = new ArrayList<>(current.program().steps());
+        steps.removeIf(CallDropper::hasSlowCall);
+        current.trySteps(steps);
+    }
+
+    private static boolean hasSlowCall(Step step) {
+        return step.calls().stream().anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.SLOW));
+    }
+
+    /**
+     * Drops the calls that cannot have affected the failing pages. These are the page with the wrong value or, if the
+     * failure has no wrong value, all pages of the failing call.
+     */
+    void dropCallsOnOtherPages() {
+        if (!current.hasFailingCall()) {
+            return;
+        }
+        Failure failure = current.failure();
+        Violation.Mismatch mismatch = failure.mismatch();
+        Range pagesOfCall = current.program().calls().get(failure.call() - 1).range();
+        Range failingPages = mismatch == null ? pagesOfCall : pagesOfCall.page(mismatch.page());
+        current.tryProgram(ProgramSlice.of(current.program(), failingPages));
+    }
+
+    /**
+     * For a failure that names no call, such as a leak, finds the shortest failing prefix of the program by binary
+     * search. The last call of that prefix is the cause. Then drops the calls that cannot have affected the pages of
+     * the cause.
+     */
+    void bisectForCausingCall() {
+        // This is the lower bound of the search. The upper bound is the length of the program itself, since a failing
+        // prefix is adopted as the new program.
+        int longestPassingPrefix = 0;
+        while (!current.hasFailingCall() && current.program().steps().size() - longestPassingPrefix > 1) {
+            int middle = (longestPassingPrefix + current.program().steps().size()) / 2;
+            if (!current.trySteps(current.program().steps().subList(0, middle))) {
+                longestPassingPrefix = middle;
+            }
+        }
+        if (!current.hasFailingCall() && !current.program().calls().isEmpty()) {
+            Call cause = current.program().calls().get(current.program().calls().size() - 1);
+            current.tryProgram(ProgramSlice.of(current.program(), cause.range()));
+        }
+    }
+
+    /** In a long program, drops all calls of one type at a time. The mmaps, the races and the last step stay. */
+    void dropWholeCallTypes() {
+        List<CallType> types = current.program().calls().stream()
+                .map(Call::type)
+                .distinct()
+                .sorted(Comparator.reverseOrder())
+                .toList();
+        for (CallType type : types) {
+            List<Step> steps = new ArrayList<>(current.program().steps());
+            if (type != CallType.MMAP && steps.size() > MANY_STEPS) {
+                List<Step> stepsBeforeLast = steps.subList(0, steps.size() - 1);
+                stepsBeforeLast.removeIf(step -> !step.race() && step.first().type() == type);
+                current.trySteps(steps);
+            }
+        }
+    }
+
+    void dropChunksOfSteps() {
+        dropChunksOfSteps(current::program, current::tryProgram);
+    }
+
+    /**
+     * Drops chunks of consecutive steps: halves of the program first, then quarters, and so on down to single steps.
+     *
+     * @param latest gives the program as it is now, which changes whenever a shorter program is adopted
+     * @param tryShorter runs a shorter program, adopts it if it fails, and returns whether it was adopted
+     */
+    static void dropChunksOfSteps(Supplier<Program> latest, Predicate<Program> tryShorter) {
+        for (int chunk = Math.max(1, latest.get().steps().size() / 2); chunk > 0; chunk /= 2) {
+            // The first step maps the memory that all others use, so it is only dropped alone.
+            int start = chunk == 1 ? 0 : 1;
+            while (start < latest.get().steps().size()) {
+                List<Step> steps = new ArrayList<>(latest.get().steps());
+                steps.subList(start, Math.min(steps.size(), start + chunk)).clear();
+                // If the chunk is dropped for good, the next chunk moves up to the same start.
+                if (!tryShorter.test(Program.of(latest.get().setup(), steps))) {
+                    start += chunk;
+                }
+            }
+        }
+    }
+
+    /** Drops each fork and each call that moves pages. The later calls then use the parent, or the old address. */
+    void dropMovesAndForks() {
+        for (int i = 0; i < current.program().calls().size(); i++) {
+            Call dropped = current.program().calls().get(i);
+            boolean movesPages = dropped.type().takes(Arg.TO);
+            if (dropped.type() == CallType.FORK || movesPages) {
+                List<Call> calls = new ArrayList<>(current.program().calls());
+                calls.remove(i);
+                calls.subList(i, calls.size()).replaceAll(call -> adaptToRemoval(call, dropped));
+                current.tryProgram(new Program(current.program().setup(), calls));
+            }
+        }
+    }
+
+    /**
+     * Adapts a later call to the removal of a fork or a move. A call of the forked child is now made by the parent. A
+     * call on the moved pages now uses their old address.
+     */
+    private static Call adaptToRemoval(Call call, Call dropped) {
+        if (dropped.type() == CallType.FORK) {
+            return call.mm() == dropped.get(Arg.CHILD) ? call.with(Arg.MM, dropped.mm()) : call;
+        }
+        if (!call.range().overlaps(dropped.destination())) {
+            return call;
+        }
+        int distanceMoved = dropped.get(Arg.TO) - dropped.va();
+        return call.with(Arg.VA, call.va() - distanceMoved);
+    }
+}

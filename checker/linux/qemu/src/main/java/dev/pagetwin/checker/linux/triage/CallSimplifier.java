@@ -1,0 +1,215 @@
+package dev.pagetwin.checker.linux.triage;
+
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+
+/**
+ * The edits of the {@link Shrinker} that make calls and settings simpler, without dropping a call. For example, a
+ * racing call on eight pages may become an ordinary call on one page. Each edit is offered to the
+ * {@link ShrinkingCase}, which adopts it if the failure remains.
+ *
+ * <p>An <i>injection</i> is the argument fail-nth, which makes the n-th allocation of a call fail.
+ */
+final class CallSimplifier {
+    /**
+     * The arguments that say where or when a call acts: its delay, its first page, the page to which it moves memory,
+     * and the child that it forks. Resetting them would change the call's meaning, and not simplify it.
+     */
+    private static final Set<Arg> WHERE_AND_WHEN = Set.of(Arg.DELAY, Arg.VA, Arg.TO, Arg.CHILD);
+
+    private final ShrinkingCase current;
+
+    CallSimplifier(ShrinkingCase current) {
+        this.current = current;
+    }
+
+    void removeAllRacesAndInjections() {
+        tryOnSetupAndAllCalls(CallSimplifier::withoutRaceAndInjection);
+    }
+
+    /**
+     * Removes those races and injections that the failure does not need. This helps later edits: racing calls can only
+     * be dropped together, and races and injections make a failure depend on timing.
+     */
+    void removeNeedlessRacesAndInjections() {
+        removeRacesAndInjections(0, current.program().calls().size());
+    }
+
+    /**
+     * Removes the races and injections from the calls with an index in {@code [from, to)}. If the program then passes,
+     * each half of the range is tried separately.
+     */
+    private void removeRacesAndInjections(int from, int to) {
+        List<Call> calls = new ArrayList<>(current.program().calls());
+        if (to > calls.size()) {
+            // The program has become shorter meanwhile.
+            return;
+        }
+        calls.subList(from, to).replaceAll(CallSimplifier::withoutRaceAndInjection);
+        if (calls.equals(current.program().calls()) || current.tryProgram(new Program(current.program().setup(), calls))) {
+            return;
+        }
+        if (to - from > 1) {
+            int middle = (from + to) / 2;
+            removeRacesAndInjections(from, middle);
+            removeRacesAndInjections(middle, to);
+        }
+    }
+
+    private static Call withoutRaceAndInjection(Call call) {
+        return reset(reset(call, Arg.RACE), Arg.FAIL_NTH);
+    }
+
+    /** Tries the edits that replace a call's type or arguments by simpler ones. */
+    void simplifyCalls() {
+        // Replace reclaim first. Many settings and mappings matter only because they affect which pages reclaim
+        // chooses. Once reclaim is gone, the later edits can remove them.
+        replaceReclaimByPageout();
+        resetArguments();
+        enableMteAtMmap();
+        simplifyEachCall();
+        trimAddressSpace();
+    }
+
+    /** Replaces each kind of reclaim by an {@code MADV_PAGEOUT} of all pages, whose effect is predictable. */
+    private void replaceReclaimByPageout() {
+        int allPages = current.program().setup().get(Arg.PAGES);
+        tryOnSetupAndAllCalls(call -> isReclaim(call) ? call.as(CallType.PAGEOUT).with(Arg.LEN, allPages) : call);
+    }
+
+    /**
+     * Whether a call is a kind of reclaim. The {@link CallTable} names a simpler type for each type of call, and for
+     * all kinds of reclaim that type is {@code RECLAIM}.
+     */
+    private static boolean isReclaim(Call call) {
+        return CallTable.row(call.type()).simpler() == CallType.RECLAIM;
+    }
+
+    /**
+     * Resets one argument at a time, in all calls together. The number of pages is left to {@link #trimAddressSpace},
+     * and a delay is reset only together with its race or signal.
+     */
+    private void resetArguments() {
+        for (Arg arg : Arg.values()) {
+            if (arg != Arg.PAGES && arg != Arg.DELAY && current.program().uses(arg)) {
+                tryOnSetupAndAllCalls(call -> reset(call, arg));
+            }
+        }
+    }
+
+    /** Lets each mmap set {@code PROT_MTE} instead of a later mprotect, which may then become needless. */
+    private void enableMteAtMmap() {
+        boolean usesMte = current.program().uses(Arg.MTE);
+        tryOnSetupAndAllCalls(call -> switch (call.type()) {
+            case MMAP -> call.with(Arg.MTE, usesMte);
+            case MPROTECT -> call.with(Arg.MTE, false);
+            default -> call;
+        });
+    }
+
+    /**
+     * Replaces each call by a simpler variant, from the last call backwards, for as long as some variant still fails.
+     */
+    private void simplifyEachCall() {
+        for (int i = current.program().calls().size() - 1; i >= 0; i--) {
+            boolean hasShrunk = true;
+            while (hasShrunk && i < current.program().calls().size()) {
+                hasShrunk = trySimplerVariants(i);
+            }
+        }
+    }
+
+    /** Tries the simpler variants of one call until one is adopted. Returns whether one was. */
+    private boolean trySimplerVariants(int index) {
+        for (Call variant : simplerVariants(current.program().calls().get(index))) {
+            if (current.tryProgram(current.program().with(index, original -> variant))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * The simpler forms of a call: with one argument reset, on each half of its range, with a race of only two calls,
+     * and as a simpler type of call.
+     */
+    private static List<Call> simplerVariants(Call call) {
+        List<Call> calls = new ArrayList<>();
+        for (Arg arg : call.type().args()) {
+            if (call.has(arg) && !WHERE_AND_WHEN.contains(arg)) {
+                calls.add(reset(call, arg));
+            }
+        }
+        int half = call.len() / 2;
+        Call lowerHalf = call.with(Arg.LEN, call.len() - half);
+        Call upperHalf = lowerHalf.with(Arg.VA, call.va() + half);
+        // The value of RACE is the number of following calls that run in a second thread.
+        Call withOneRacingCall = call.with(Arg.RACE, Math.min(1, call.get(Arg.RACE)));
+        Call ofSimplerType = call.as(CallTable.row(call.type()).simpler());
+        calls.addAll(List.of(lowerHalf, upperHalf, withOneRacingCall, ofSimplerType));
+        return calls;
+    }
+
+    /** Reduces the setup's number of pages to what the calls use. */
+    private void trimAddressSpace() {
+        int pages = current.program().calls().stream().mapToInt(Call::pagesNeeded).max().orElse(1);
+        tryOnSetupAndAllCalls(call -> call.with(Arg.PAGES, pages));
+    }
+
+    /**
+     * Resets the settings of all setups: together, and then one by one. These few runs are made even when the budget is
+     * spent, since one needless setting can rule out a short C reproducer.
+     */
+    void resetSettings() {
+        List<Arg> settings =
+                CallType.SETUP.args().stream().filter(arg -> arg != Arg.PAGES).toList();
+        tryWithDefaults(settings);
+        settings.forEach(setting -> tryWithDefaults(List.of(setting)));
+    }
+
+    /** Tries all programs with these settings at their defaults. */
+    private void tryWithDefaults(List<Arg> settings) {
+        if (current.shouldGiveUp()) {
+            return;
+        }
+        List<Program> earlier = current.earlierPrograms().stream()
+                .map(original -> withDefaults(settings, original))
+                .toList();
+        current.tryProgramsIgnoringBudget(earlier, withDefaults(settings, current.program()));
+    }
+
+    /** Returns a program with these settings of its setup at their defaults. */
+    private static Program withDefaults(List<Arg> settings, Program original) {
+        Call setup = original.setup();
+        for (Arg setting : settings) {
+            setup = setup.with(setting, setting.min());
+        }
+        return setup.equals(original.setup()) ? original : new Program(setup, original.calls()).defined();
+    }
+
+    /**
+     * Sets an argument to its simplest value. That is normally its minimum. Stored data and tags become 1 instead,
+     * since a stored 0 could not be told from a lost value. The delay only times a race or a SIGKILL, so a call that
+     * has neither also loses its delay.
+     */
+    private static Call reset(Call call, Arg arg) {
+        boolean isStoredValue = arg == Arg.DATA || arg == Arg.TAG;
+        Call simpler = call.with(arg, isStoredValue ? Math.min(1, call.get(arg)) : arg.min());
+        boolean needsDelay = simpler.has(Arg.RACE) || simpler.has(Arg.KILL);
+        return needsDelay ? simpler : simpler.with(Arg.DELAY, 0);
+    }
+
+    /** Tries the failing program with a change applied to its setup and to each call. */
+    private void tryOnSetupAndAllCalls(UnaryOperator<Call> change) {
+        Call setup = change.apply(current.program().setup());
+        List<Call> calls = current.program().calls().stream().map(change).toList();
+        current.tryProgram(new Program(setup, calls));
+    }
+}

@@ -1,0 +1,128 @@
+package dev.pagetwin.checker.linux.triage;
+
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.Violation;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Decides for a {@link NearbyInquiry} whether the base, the kernel without the patch, shows the disputed bug in a nearby
+ * program. A nearby program differs from the failing program by one edit, such as an added call.
+ *
+ * <p>Failures are first matched by their <i>title</i>, a short description such as {@code WARNING in unuse_pte}.
+ */
+final class SameBugCheck {
+    /** The failures in which a process reads wrong data or tags. */
+    private static final Set<Failure.Kind> CORRUPTIONS = EnumSet.of(
+            Failure.Kind.LOST_DATA, Failure.Kind.LOST_TAGS, Failure.Kind.WRONG_DATA, Failure.Kind.WRONG_TAGS);
+
+    private final DisputedFailure disputed;
+
+    /** The failure of the patched kernel. */
+    private final Failure failure;
+
+    /** The disputed finding without the calls after its failure. */
+    private final Finding trimmed;
+
+    SameBugCheck(DisputedFailure disputed) {
+        this.disputed = disputed;
+        this.failure = disputed.finding().failure();
+        this.trimmed = disputed.trimmed();
+    }
+
+    boolean baseHasBugIn(Program nearby) {
+        return baseFailsForSameReason(nearby) || baseCorruptsSamePage(nearby);
+    }
+
+    /**
+     * Whether the base's failure in a nearby program is the same bug as the patched kernel's.
+     *
+     * <p>The same title is not enough: an added call may trigger an old bug all by itself, which must not excuse a new
+     * bug. So the base must also need each step that the patched kernel needs. The title of a crash names a function,
+     * and so is stronger evidence. For a crash it is enough if the base needs most of those steps.
+     */
+    private boolean baseFailsForSameReason(Program nearby) {
+        if (!failsOnBase(nearby) || !disputed.patchAddsNoLeak(trimmed.with(nearby)) || !repeatsOnBase(nearby)) {
+            return false;
+        }
+        List<Step> steps = trimmed.program().steps();
+        // Count the steps that the patched kernel needs in order to fail, but that the base does not need.
+        int neededOnlyWithPatch = 0;
+        for (Step step : steps) {
+            boolean baseFailsWithoutStep = nearby.steps().contains(step) && failsOnBase(without(nearby, step));
+            if (baseFailsWithoutStep && !failsOn(disputed.patched(), without(trimmed.program(), step))) {
+                neededOnlyWithPatch++;
+            }
+        }
+        boolean baseNeedsMostSteps = 2 * neededOnlyWithPatch < steps.size();
+        boolean baseNeedsAllSteps = neededOnlyWithPatch == 0;
+        boolean isCrash = failure.source().inKernel();
+        return isCrash ? baseNeedsMostSteps : baseNeedsAllSteps;
+    }
+
+    /** Whether the base fails on a program again, this time with the full leak check. */
+    private boolean repeatsOnBase(Program program) {
+        return trimmed.with(program).repeatedOn(disputed.base()) != null;
+    }
+
+    /** Returns a program without a step, and without the calls that are undefined once that step is gone. */
+    private static Program without(Program program, Step step) {
+        List<Step> steps = new ArrayList<>(program.steps());
+        steps.remove(step);
+        return Program.of(program.setup(), steps).defined();
+    }
+
+    /** Whether the base has a failure with the disputed title, at any call of a program. */
+    boolean failsOnBase(Program program) {
+        return failsOn(disputed.base(), program);
+    }
+
+    private boolean failsOn(Runner runner, Program program) {
+        Finding variant = trimmed.with(program);
+        Outcome outcome = variant.runOn(runner, disputed.leakReadings());
+        return variant.in(outcome) != null;
+    }
+
+    /**
+     * Whether the base gets a wrong value of any kind in the same page, in a nearby program without an added call.
+     *
+     * <p>The titles need not match here, since the title of a wrong value depends on what the specification allowed.
+     * For example, after {@code MADV_FREE} the kernel may discard a page. A lost tag then looks like a discarded page,
+     * so the check reports the remaining data as wrong, and not the tag as lost.
+     */
+    private boolean baseCorruptsSamePage(Program nearby) {
+        Violation.Mismatch withPatch = failure.mismatch();
+        if (withPatch == null
+                || !CORRUPTIONS.contains(failure.kind())
+                || nearby.calls().size() > trimmed.program().calls().size()) {
+            return false;
+        }
+        Outcome outcome = trimmed.with(nearby).runOn(disputed.base(), /* leakReadings= */ 0);
+        Failure onBase = outcome.failure();
+        // The outcome names another program if the run has already ended in an earlier program.
+        if (onBase == null || !outcome.program().equals(nearby) || !CORRUPTIONS.contains(onBase.kind())) {
+            return false;
+        }
+        Violation.Mismatch withoutPatch = onBase.mismatch();
+        return withoutPatch != null
+                && absolutePage(nearby, onBase, withoutPatch)
+                        == absolutePage(trimmed.program(), failure, withPatch);
+    }
+
+    /** The page of a wrong value, counted from the start of the address space. */
+    private static int absolutePage(Program program, Failure failure, Violation.Mismatch value) {
+        Call read = program.calls().get(failure.call() - 1);
+        // The call starts at page "va" of the address space, or at page "off" of a file. The wrong value's page is
+        // counted from that start.
+        return read.va() + read.get(Arg.OFF) + value.page();
+    }
+}
