@@ -227,7 +227,7 @@ public final class Judge {
 
     /** Judges a failure that repeats when there is no base: it is known if the baseline lists it, and else new. */
     private Judgement judgeAgainstBaseline(Finding repeated, boolean shrink, List<Attempt> log) {
-        Finding shrunk = shrink ? shrink(repeated, ACCEPT_EVERY_CANDIDATE, baseBugs::isListed, log) : found;
+        Finding shrunk = shrink ? shrink(repeated, ACCEPT_EVERY_CANDIDATE, baseBugs::isListed, log) : repeated;
         return baseBugs.isListed(shrunk) ? new Known(shrunk, Rule.BASELINE) : new New(shrunk);
     }
 

@@ -6,16 +6,17 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The file headers and unified hunks of a text, without the prose between them. GNU patch would run an ed script that
- * it finds there, and its option {@code --unified} holds for the first file only.
+ * The file headers and unified hunks of a text, without the prose between them. The prose must not reach GNU patch,
+ * which would run any ed script that it finds there. The option {@code --unified} prevents that for the first file only.
  *
  * @param text the input for GNU patch; or, if the diff is {@code binary}, the whole original text for git
  * @param paths every path that a header names, without its first component
  * @param strays the lines of the prose that might have been meant as a change
  */
 record Diff(String text, boolean binary, Set<String> paths, List<String> strays) {
+    /** A hunk header, a {@code diff --git} line, a pair of file headers, or the hunk header of a context diff. */
     private static final Pattern START = Pattern.compile(
-            "(?md)^([ \t]*@@ -\\d|diff --git |--- .*\n\\+\\+\\+ \\S*/|" + DiffParser.CONTEXT_HUNK + ")");
+            "(?md)^([ \t]*@@ -\\d|diff --git |--- .*\n\\+\\+\\+ \\S*/|" + ProseChecker.CONTEXT_HUNK + ")");
 
     /** Returns whether a text has a diff, even a damaged one. A diff that a reply quotes does not count. */
     static boolean occursIn(String text) {

@@ -36,31 +36,31 @@ final class Expectations {
     static List<ReproducerCheck> of(Program program) {
         List<ReproducerCheck> checks = new ArrayList<>();
         SyscallOracle oracle = SyscallOracle.initial(program.setup());
-        for (int index = 1; index <= program.calls().size(); index++) {
-            Call call = program.calls().get(index - 1);
+        for (int callNumber = 1; callNumber <= program.calls().size(); callNumber++) {
+            Call call = program.calls().get(callNumber - 1);
             Memory memory = oracle.memory();
             int accessedPages = call.type().access() ? call.len() : 0;
             List<Observation.Fault> faults = IntStream.range(0, accessedPages)
                     .mapToObj(page -> predictFault(memory, call, page))
                     .toList();
-            checks.addAll(faultChecks(index, call, faults));
+            checks.addAll(faultChecks(callNumber, call, faults));
             if (call.type().readsMapped(Content.Field.DATA)) {
-                checks.addAll(readChecks(memory, index, call, Content.Field.DATA));
+                checks.addAll(readChecks(memory, callNumber, call, Content.Field.DATA));
             }
             if (call.type().readsMapped(Content.Field.TAG)) {
-                checks.addAll(readChecks(memory, index, call, Content.Field.TAG));
+                checks.addAll(readChecks(memory, callNumber, call, Content.Field.TAG));
             }
             // The oracle tracks the possible contents of each page, and narrows them down to the values that a read has
             // seen. No values were seen here, so reads are not passed to the oracle.
             if (!isRead(call)) {
-                oracle = after(oracle, call, faults);
+                oracle = advance(oracle, call, faults);
             }
         }
         return checks;
     }
 
     /** Returns the checks that each page of a call faults, or does not, as predicted. */
-    private static List<ReproducerCheck> faultChecks(int index, Call call, List<Observation.Fault> faults) {
+    private static List<ReproducerCheck> faultChecks(int callNumber, Call call, List<Observation.Fault> faults) {
         List<ReproducerCheck> checks = new ArrayList<>();
         // The check is "the fault is NONE" or "the fault is not NONE". The kind of fault is left open.
         for (Run<Observation.Fault> pages : splitIntoRuns(0, faults.size(), faults::get)) {
@@ -68,7 +68,7 @@ final class Expectations {
                     ? ReproducerCheck.Rule.ONE_OF
                     : ReproducerCheck.Rule.NONE_OF;
             ReproducerCheck.Span granule = ReproducerCheck.Span.of(call.get(Arg.GRANULE));
-            checks.add(new ReproducerCheck(index, ReproducerCheck.Seen.FAULT, pages.span, granule, rule, NO_FAULT));
+            checks.add(new ReproducerCheck(callNumber, ReproducerCheck.Seen.FAULT, pages.span, granule, rule, NO_FAULT));
         }
         return checks;
     }
@@ -86,7 +86,7 @@ final class Expectations {
     }
 
     /** Advances the oracle by a call that succeeds, with the predicted faults. */
-    private static SyscallOracle after(SyscallOracle oracle, Call call, List<Observation.Fault> faults) {
+    private static SyscallOracle advance(SyscallOracle oracle, Call call, List<Observation.Fault> faults) {
         List<Observation.Access> pages = faults.stream()
                 .map(fault -> new Observation.Access(fault, Content.ZERO))
                 .toList();
@@ -98,9 +98,9 @@ final class Expectations {
     }
 
     /** Returns the checks of the data or tags that a call reads. */
-    private static List<ReproducerCheck> readChecks(Memory memory, int index, Call call, Content.Field field) {
+    private static List<ReproducerCheck> readChecks(Memory memory, int callNumber, Call call, Content.Field field) {
         ReproducerCheck.Seen seen = field == Content.Field.TAG ? ReproducerCheck.Seen.TAG : ReproducerCheck.Seen.DATA;
-        int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
+        int granuleCount = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
         IntFunction<Set<Content>> visible = page -> visibleContents(memory, call, page, field);
         List<ReproducerCheck> checks = new ArrayList<>();
         for (Run<Set<Content>> pages : splitIntoRuns(0, call.len(), visible)) {
@@ -109,9 +109,9 @@ final class Expectations {
                     .distinct()
                     .sorted()
                     .toList();
-            for (Run<List<Long>> granules : splitIntoRuns(call.get(Arg.GRANULE), count, allowed)) {
+            for (Run<List<Long>> granules : splitIntoRuns(call.get(Arg.GRANULE), granuleCount, allowed)) {
                 checks.add(new ReproducerCheck(
-                        index, seen, pages.span, granules.span, ReproducerCheck.Rule.ONE_OF, granules.value()));
+                        callNumber, seen, pages.span, granules.span, ReproducerCheck.Rule.ONE_OF, granules.value()));
             }
         }
         return checks;
@@ -129,14 +129,14 @@ final class Expectations {
     /** Splits a range of indices into the longest runs with equal values. */
     private static <T extends Object> List<Run<T>> splitIntoRuns(int from, int count, IntFunction<T> valueAt) {
         List<Run<T>> runs = new ArrayList<>();
-        int at = from;
-        while (at < from + count) {
-            int first = at++;
+        int next = from;
+        while (next < from + count) {
+            int first = next++;
             T value = valueAt.apply(first);
-            while (at < from + count && value.equals(valueAt.apply(at))) {
-                at++;
+            while (next < from + count && value.equals(valueAt.apply(next))) {
+                next++;
             }
-            runs.add(new Run<>(new ReproducerCheck.Span(first, at - 1), value));
+            runs.add(new Run<>(new ReproducerCheck.Span(first, next - 1), value));
         }
         return runs;
     }

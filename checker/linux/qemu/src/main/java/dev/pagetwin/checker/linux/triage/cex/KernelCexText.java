@@ -58,24 +58,9 @@ public final class KernelCexText {
         Failure failure = cex.finding().failure();
         List<String> lines = new ArrayList<>(wrap("", title(cex)));
         lines.add("");
-        // First come the programs that must run before the failing one. Their calls have no numbers.
+        lines.addAll(earlierProgramLines(cex.finding()));
+        lines.addAll(failingProgramLines(cex.finding()));
         List<Program> earlier = cex.finding().earlier();
-        for (int i = 0; i < earlier.size(); i++) {
-            lines.addAll(KernelCex.heading(cex.finding(), i));
-            earlier.get(i).toString().lines().forEach(line -> lines.addAll(wrap("      ", line)));
-            lines.add("");
-        }
-        // Then comes the failing program, which is the last program: its heading, its settings and its calls.
-        lines.addAll(KernelCex.heading(cex.finding(), earlier.size()));
-        lines.addAll(wrap("      ", program.setup().toString()));
-        int number = 1;
-        for (Step step : program.steps()) {
-            lines.addAll(
-                    step.race()
-                            ? raceLines(step, number, failure, UNKNOWN_LOCATIONS)
-                            : callLines(step.first(), number, failure, WIDTH));
-            number += step.calls().size();
-        }
         lines.add("");
         String heading = earlier.isEmpty() ? "FAIL: " : "FAIL in program " + (earlier.size() + 1) + ": ";
         // A CHANGE only says that the patched kernel behaves differently, so it is not headed "FAIL".
@@ -85,6 +70,36 @@ public final class KernelCexText {
         lines.addAll(legendLines(program));
         lines.addAll(securityAdvice(failure));
         lines.addAll(List.of("", "Replay:", "  " + Output.oneLine(cex.replay())));
+        return lines;
+    }
+
+    /** Formats the programs that must run before the failing one. Their calls have no numbers. */
+    private static List<String> earlierProgramLines(Finding finding) {
+        List<String> lines = new ArrayList<>();
+        List<Program> earlier = finding.earlier();
+        for (int i = 0; i < earlier.size(); i++) {
+            lines.addAll(KernelCex.heading(finding, i));
+            earlier.get(i).toString().lines().forEach(line -> lines.addAll(wrap("      ", line)));
+            lines.add("");
+        }
+        return lines;
+    }
+
+    /** Formats the failing program, which is the last one: its heading, its settings and its numbered calls. */
+    private static List<String> failingProgramLines(Finding finding) {
+        Program program = finding.program();
+        Failure failure = finding.failure();
+        List<String> lines = new ArrayList<>(KernelCex.heading(finding, finding.earlier().size()));
+        lines.addAll(wrap("      ", program.setup().toString()));
+        int number = 1;
+        for (Step step : program.steps()) {
+            if (step.race()) {
+                lines.addAll(raceLines(step, number, failure, UNKNOWN_LOCATIONS));
+            } else {
+                lines.addAll(callLines(step.first(), number, failure, WIDTH));
+            }
+            number += step.calls().size();
+        }
         return lines;
     }
 
@@ -106,8 +121,8 @@ public final class KernelCexText {
         }
         lines.addAll(
                 List.of("", "The .cex file follows. pagetwin linux replay also takes this whole mail instead.", ""));
-        // portable() removes the absolute paths of this machine.
-        cex.portable().print().lines().forEach(lines::add);
+        KernelCex withoutLocalPaths = cex.portable();
+        withoutLocalPaths.print().lines().forEach(lines::add);
         lines.add("");
         lines.addAll(pages);
         lines.addAll(legendLines(cex.finding().program()));

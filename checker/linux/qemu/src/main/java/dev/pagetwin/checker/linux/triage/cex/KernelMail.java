@@ -21,6 +21,12 @@ public final class KernelMail {
     private static final Pattern START_OF_LINE = Pattern.compile(
             "---|\\|.*|(kernel|pagesize|replay|oracle|failure|call|message|amount|value)  .*| *setup\\b.*| *\\d+  .*");
 
+    /** A blank line, a signature separator of dashes, or a code fence of backticks. */
+    private static final String END_OF_BLOCK = "-*|`+";
+
+    private static final char NO_BREAK_SPACE = '\u00a0';
+    private static final String BYTE_ORDER_MARK = "\ufeff";
+
     private KernelMail() {}
 
     /**
@@ -38,7 +44,7 @@ public final class KernelMail {
         }
         for (String text : decode(name, bytes)) {
             List<String> mailLines =
-                    text.replace('\u00a0', ' ').replace("\ufeff", "").lines().toList();
+                    text.replace(NO_BREAK_SPACE, ' ').replace(BYTE_ORDER_MARK, "").lines().toList();
             for (int i = 0; i < mailLines.size(); i++) {
                 Matcher first = Counterexamples.SYSCALLS_HEADER.matcher(mailLines.get(i));
                 if (first.matches()) {
@@ -69,7 +75,7 @@ public final class KernelMail {
             String line = mailLines.get(i).startsWith(quote)
                     ? mailLines.get(i).substring(quote.length()).stripTrailing()
                     : "";
-            if (hasMessage && line.matches("-*|`+")) {
+            if (hasMessage && line.matches(END_OF_BLOCK)) {
                 break;
             }
             if (lines.isEmpty() || START_OF_LINE.matcher(line).matches()) {

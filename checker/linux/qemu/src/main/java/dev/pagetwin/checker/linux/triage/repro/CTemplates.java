@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  *       {@code == open fcntl}. A program gets a block if it uses one of the names in the heading.
  * </ul>
  *
- * <p>Both contain placeholders in braces, whose values come from {@link MainFunction#values}.
+ * <p>Both contain placeholders in braces, whose values come from {@link Placeholders}.
  */
 final class CTemplates {
     /** A placeholder with no other inside it: {@code {name}}, or {@code {name:a;b}} with alternatives. */
@@ -61,8 +61,8 @@ final class CTemplates {
         }
 
         private boolean meetsCondition(Call call, Arg arg) {
-            return condition.equals(arg.text()) && call.has(arg)
-                    || condition.equals(arg.text() + "=" + arg.text(call.get(arg)));
+            boolean namesGivenArgument = condition.equals(arg.text()) && call.has(arg);
+            return namesGivenArgument || condition.equals(arg.text() + "=" + arg.text(call.get(arg)));
         }
     }
 
@@ -75,6 +75,7 @@ final class CTemplates {
      */
     private record Helper(String names, String condition, boolean whenSet, String code) {
         static Helper parse(String block) {
+            // The first line is the heading: "NAME NAME", optionally followed by "if FLAG" or "unless FLAG".
             String[] parts = block.split("\n", 2);
             String[] heading = parts[0].split(" (if|unless) ");
             return new Helper(
@@ -118,10 +119,10 @@ final class CTemplates {
     static List<String> helpers(String code, Map<String, Object> values) {
         List<String> needed = new ArrayList<>();
         for (int i = HELPERS.size() - 1; i >= 0; i--) {
-            // Search the code and the blocks that were chosen so far.
-            if (HELPERS.get(i).applies(values)
-                    && uses(code + needed, HELPERS.get(i).names())) {
-                needed.add(0, fill(HELPERS.get(i).code(), values) + "\n");
+            Helper helper = HELPERS.get(i);
+            String codeAndChosenHelpers = code + needed;
+            if (helper.applies(values) && uses(codeAndChosenHelpers, helper.names())) {
+                needed.add(0, fill(helper.code(), values) + "\n");
             }
         }
         return needed;
@@ -151,9 +152,10 @@ final class CTemplates {
     private static String expand(String placeholder, Map<String, Object> values) {
         String[] parts = placeholder.substring(1, placeholder.length() - 1).split("[:;]", -1);
         String value = String.valueOf(values.get(parts[0]));
-        if (parts.length == 1) {
+        List<String> alternatives = List.of(parts).subList(1, parts.length);
+        if (alternatives.isEmpty()) {
             return value;
         }
-        return parts[Math.min(1 + Integer.parseInt(value), parts.length - 1)];
+        return alternatives.get(Math.min(Integer.parseInt(value), alternatives.size() - 1));
     }
 }

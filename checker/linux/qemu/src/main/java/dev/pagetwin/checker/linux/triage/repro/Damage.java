@@ -19,8 +19,7 @@ import java.util.stream.Stream;
  * this class appends writes, swap-outs and reads, and runs each such program until a program reads a wrong value.
  */
 final class Damage {
-    /** The microseconds to wait for swap I/O. */
-    private static final int IO_TIME = 100_000;
+    private static final int SWAP_IO_MICROSECONDS = 100_000;
 
     private Damage() {}
 
@@ -87,7 +86,7 @@ final class Damage {
         for (Call call : program.calls()) {
             calls.add(call);
             if (call.type() == CallType.PAGEOUT) {
-                calls.add(Call.of(CallType.SLEEP).with(Arg.MM, call.mm()).with(Arg.WAIT, IO_TIME));
+                calls.add(Call.of(CallType.SLEEP).with(Arg.MM, call.mm()).with(Arg.WAIT, SWAP_IO_MICROSECONDS));
             }
         }
         return new Program(program.setup(), calls);
@@ -100,8 +99,13 @@ final class Damage {
         List<Call> calls = new ArrayList<>();
         int writes = 0;
         for (Call call : program.calls()) {
-            // Use the values from 1 to Content.COPIED in turn.
-            calls.add(call.get(Arg.DATA) == 1 ? call.with(Arg.DATA, 1 + writes++ % Content.COPIED) : call);
+            if (call.get(Arg.DATA) == 1) {
+                // Use the values from 1 to Content.COPIED in turn.
+                calls.add(call.with(Arg.DATA, 1 + writes % Content.COPIED));
+                writes++;
+            } else {
+                calls.add(call);
+            }
         }
         return new Program(program.setup(), calls);
     }

@@ -12,11 +12,11 @@ import java.util.List;
  * forks n children in turn. It returns 1 in each of them, and 0 in the parent once all have ended.
  */
 final class ParentCheck {
-    /**
-     * First {@code WARM_UP_RUNS} runs let the caches fill. Then the leak is measured over {@code LEAK_RUNS} runs, which
-     * must be enough for the leak to exceed the error of per-CPU counters.
-     */
-    private static final int WARM_UP_RUNS = 20, LEAK_RUNS = 200;
+    /** The runs that let the caches fill before a leak is measured. */
+    private static final int WARM_UP_RUNS = 20;
+
+    /** The runs over which a leak is measured. They must make the leak exceed the error of per-CPU counters. */
+    private static final int LEAK_RUNS = 200;
 
     private ParentCheck() {}
 

@@ -28,9 +28,9 @@ import java.util.Map;
 
 /**
  * Makes the C reproducer for a failure that a patch series causes. The first choice is a {@link ShortReproducer}, an
- * ordinary program. That program must be <i>confirmed</i>: it is compiled, and must fail on the patched kernel and pass
- * on the <i>base</i>, the kernel without the series. Otherwise {@link NoShortForm} is thrown internally, and the result
- * is the long {@link CReproducer}, which runs as init of a VM. Nothing that goes wrong here changes a verdict.
+ * ordinary program. That program is compiled, and must fail on the patched kernel and pass on the base, the kernel
+ * without the series. Otherwise the result is the
+ * long {@link CReproducer}, which runs as init of a VM. Nothing that goes wrong here changes a verdict.
  *
  * <p>A reproducer prints its result in KTAP format, as a line that starts with {@code ok 1} or {@code not ok 1}.
  *
@@ -60,34 +60,33 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     /**
      * The short program if it fails on the patched kernel and passes on the base, or else the long reproducer.
      *
-     * @param runner has the patched kernel
      * @param base has the kernel without the series
      */
-    public Reproducer of(KernelCex cex, Runner runner, Runner base) {
+    public Reproducer of(KernelCex cex, Runner patched, Runner base) {
         try {
-            return confirmedShortReproducer(cex, runner, base);
+            return confirmedShortReproducer(cex, patched, base);
         } catch (NoShortForm e) {
             return longReproducer(cex, "There is no short one: ", e);
         } catch (BadInput | Unsupported | SetupException | GuestException | Runner.Crash e) {
             // The guests may be broken, and the next failure needs both. Closing the runners makes them boot new
             // guests.
-            runner.close();
+            patched.close();
             base.close();
             return longReproducer(cex, "A short one could not be tried: ", e);
         }
     }
 
     /** Writes the short program, and runs it on both kernels. Throws {@link NoShortForm} unless it tells them apart. */
-    private Reproducer confirmedShortReproducer(KernelCex cex, Runner runner, Runner base) throws NoShortForm {
-        ShortReproducer program = ShortReproducer.of(cex, runner);
+    private Reproducer confirmedShortReproducer(KernelCex cex, Runner patched, Runner base) throws NoShortForm {
+        ShortReproducer program = ShortReproducer.of(cex, patched);
         Call setup = cex.finding().program().setup();
         // The reproducer may take the swap device as an argument. Enable that device, and ask the guest for its path.
-        runner.run(selectSwap(setup));
-        String device = runner.vm().read("/proc/swaps").text().replaceFirst(FIRST_SWAP_DEVICE, "$1");
+        patched.run(programThatSelectsSwap(setup));
+        String device = patched.vm().read("/proc/swaps").text().replaceFirst(FIRST_SWAP_DEVICE, "$1");
         List<String> arguments = program.argumentsWith(device);
         Map<String, byte[]> files = compile("reproducer.c", program.source(), arguments);
 
-        String output = run(runner, files, setup);
+        String output = run(patched, files, setup);
         boolean kernelHasStopped = stoppedBy(cex.finding().failure(), output);
         if (!kernelHasStopped) {
             require(KtapResult.NOT_OK, output, "with the patch");
@@ -145,7 +144,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     }
 
     /** Returns a program that only selects the swap device. The reproducer has to make every other setting itself. */
-    private static Program selectSwap(Call setup) {
+    private static Program programThatSelectsSwap(Call setup) {
         return new Program(Call.of(CallType.SETUP).with(Arg.SWAP, setup.get(Arg.SWAP)), List.of());
     }
 
@@ -168,15 +167,14 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
      */
     String run(Runner runner, Map<String, byte[]> files, Call setup) {
         builder.progress().at("confirming the C reproducer", /* steps= */ 0, /* max= */ 0);
-        runner.run(selectSwap(setup));
-        // Copy each file into the guest.
+        runner.run(programThatSelectsSwap(setup));
         files.forEach(runner.vm()::write);
         return execute(runner.vm());
     }
 
     /** Runs the guest's program until it ends or has used up its slices, and returns its output. */
     private String execute(Vm vm) {
-        // execute() starts the program and runs its first slice. proceed() runs the next slice.
+        // Each request to the VM runs one slice.
         Trace slice = vm.execute(0);
         StringBuilder output = new StringBuilder(slice.text());
         for (int i = 0; i < MAX_SLICES && isRunning(slice) && !stop.shouldStop(); i++) {

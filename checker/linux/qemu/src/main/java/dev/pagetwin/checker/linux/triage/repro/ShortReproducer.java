@@ -56,17 +56,16 @@ record ShortReproducer(String source, List<String> arguments) {
         if (Regression.isEarlyEnd(found.finding().failure())) {
             throw new NoShortForm("it needs the executor's own requests");
         }
-        // Extend the program, if needed, until a process can see the failure.
         KernelCex cex = Damage.visible(found, runner);
         Call setup = cex.finding().program().setup();
         MainFunction main = new MainFunction(cex);
         List<String> statements =
                 main.statements(observations(runner, cex.finding().program()));
-        List<String> parent = new ArrayList<>(ParentCheck.statements(cex));
-        parent.addAll(main.injectionLoop());
+        List<String> parentStatements = new ArrayList<>(ParentCheck.statements(cex));
+        parentStatements.addAll(main.injectionLoop());
         // The word "main" selects the helper that every program needs.
-        String code = "main\n" + String.join("\n", parent) + "\n" + String.join("\n", statements);
-        String helpers = String.join("\n", CTemplates.helpers(code, main.values(setup)));
+        String code = "main\n" + String.join("\n", parentStatements) + "\n" + String.join("\n", statements);
+        String helpers = String.join("\n", CTemplates.helpers(code, Placeholders.valuesFor(cex, setup)));
         List<String> arguments = new ArrayList<>();
         if (CTemplates.uses(helpers, "configure")) {
             arguments.add("--configure");
@@ -74,18 +73,19 @@ record ShortReproducer(String source, List<String> arguments) {
         if (CTemplates.uses(helpers, "device")) {
             arguments.add(DEVICE);
         }
-        String source = heading(cex, helpers, arguments)
+        String source = headerComment(cex, helpers, arguments)
                 + includes(helpers)
                 + helpers.replaceAll(MOVED_LINE, "")
-                + mainFunction(helpers, parent, statements, !arguments.isEmpty());
+                + mainFunction(helpers, parentStatements, statements, !arguments.isEmpty());
         return new ShortReproducer(withoutExtraBlankLines(source), arguments);
     }
 
     /** Returns the first comment: the failure, how to run the program, and the remarks of its helpers. */
-    private static String heading(KernelCex cex, String helpers, List<String> arguments) {
+    private static String headerComment(KernelCex cex, String helpers, List<String> arguments) {
         String summary = "Fails on Linux " + cex.kernel() + " (arm64) with the patch, and passes without it: "
                 + cex.finding().failure().title() + ".";
-        if (CTemplates.uses(helpers, "sysinfo")) {
+        boolean needsSwap = CTemplates.uses(helpers, "sysinfo");
+        if (needsSwap) {
             summary += " Swap device: "
                     + Arg.SWAP.text(cex.finding().program().setup().get(Arg.SWAP)) + ".";
         }
@@ -106,14 +106,14 @@ record ShortReproducer(String source, List<String> arguments) {
 
     /** Returns {@code main()}, which starts with the statements that the helpers ask for. */
     private static String mainFunction(
-            String helpers, List<String> parent, List<String> statements, boolean takesArguments) {
+            String helpers, List<String> parentStatements, List<String> statements, boolean takesArguments) {
         String body = Stream.of(
                         linesMarked(helpers, MAIN_MARK),
-                        parent.stream(),
+                        parentStatements.stream(),
                         linesMarked(helpers, PROCESS_MARK),
                         statements.stream())
                 .flatMap(lines -> lines)
-                .map(line -> wrap("\t" + line).stripTrailing() + "\n")
+                .map(line -> wrapStatement("\t" + line).stripTrailing() + "\n")
                 .collect(Collectors.joining());
         return "\nint main(" + (takesArguments ? "int argc, char **argv" : "void") + ")\n{\n" + body + "}\n";
     }
@@ -155,14 +155,14 @@ record ShortReproducer(String source, List<String> arguments) {
     }
 
     /** Breaks a long statement between arguments. A statement with a string literal stays whole. */
-    private static String wrap(String line) {
-        // Break after the last comma that fits. The result is 0 if there is none.
-        int end = line.lastIndexOf(", ", WIDTH) + 1;
-        if (line.length() <= WIDTH || end == 0 || line.contains("\"")) {
+    private static String wrapStatement(String line) {
+        int lastCommaThatFits = line.lastIndexOf(", ", WIDTH);
+        if (line.length() <= WIDTH || lastCommaThatFits < 0 || line.contains("\"")) {
             return line;
         }
+        int end = lastCommaThatFits + 1;
         // The rest keeps the line's tabs, and is indented further with spaces.
         String indent = line.replaceFirst("[^\t].*", "     ");
-        return line.substring(0, end) + "\n" + wrap(indent + line.substring(end));
+        return line.substring(0, end) + "\n" + wrapStatement(indent + line.substring(end));
     }
 }

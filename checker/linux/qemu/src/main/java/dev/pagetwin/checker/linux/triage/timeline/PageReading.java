@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.triage.timeline;
 
 import dev.pagetwin.checker.model.script.page.AbstractPage;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -16,6 +17,15 @@ import java.util.stream.Stream;
 public record PageReading(Map<PageField, String> words, String frame, String slot) {
     /** No field was read. */
     public static final PageReading UNREAD = new PageReading(Map.of(), "", "");
+
+    /** Returns a new, modifiable map in which each field is read and clear. */
+    static Map<PageField, String> allFieldsClear() {
+        Map<PageField, String> words = new EnumMap<>(PageField.class);
+        for (PageField field : PageField.values()) {
+            words.put(field, "");
+        }
+        return words;
+    }
 
     /** The value of a field; empty if it is clear or was not read. */
     public String word(PageField field) {

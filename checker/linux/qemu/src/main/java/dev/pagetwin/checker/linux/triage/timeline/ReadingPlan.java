@@ -153,7 +153,7 @@ record ReadingPlan(
         for (int i = calls.size() - 1; i >= 0; i--) {
             Call call = calls.get(i);
             pages.addAll(aroundEnds(call.range()));
-            if (moves(call)) {
+            if (movesPages(call)) {
                 pages.addAll(aroundEnds(call.destination()));
             }
         }
@@ -171,7 +171,7 @@ record ReadingPlan(
             for (int address : List.copyOf(addresses)) {
                 // If the call has moved a page to this address, add the address from which the page came.
                 int offset = address - call.destination().va();
-                if (moves(call) && offset >= 0 && offset < call.len()) {
+                if (movesPages(call) && offset >= 0 && offset < call.len()) {
                     addresses.add(call.va() + offset);
                 }
             }
@@ -180,7 +180,7 @@ record ReadingPlan(
     }
 
     /** Whether a call moves pages to another address, as mremap does. */
-    private static boolean moves(Call call) {
+    private static boolean movesPages(Call call) {
         return call.type().takes(Arg.TO);
     }
 

@@ -32,17 +32,16 @@ import java.util.TreeSet;
  * gets a run of its own. Up to that step, the run is exactly like the failing run. It then makes <i>probes</i>, calls
  * that observe and read the pages, and is discarded.
  *
- * <p>The probes give what procfs shows. The <i>plugin</i>, our extension of QEMU, adds swap counts and saved tags from
- * the kernel's memory where it can. A {@link Pause} stands for a step after which the pages are read; it has the
- * numbers of the step's first and last call. The {@link ReadingPlan} lists the pauses.
- *
- * <p>{@code vm.save()} takes a snapshot of the guest, and {@code vm.restore()} returns to the latest snapshot.
- * {@code vm.runTo()} runs a program up to a call. Its trace ends with {@code PAUSED} if the program has got there.
+ * <p>The probes give what procfs shows. Our QEMU plugin adds swap counts and saved tags from the kernel's memory where
+ * it can. The {@link ReadingPlan} says at which steps the program is paused, and which pages are read.
  *
  * <p>These runs use the VM directly. So the {@link Runner} does not check them, and they count towards neither a budget
  * nor the coverage.
  */
 final class TimelineReader {
+    /** The stalling call of a program that does not stall. Calls are numbered from 1. */
+    static final int NO_STALL = 0;
+
     private final ReadingPlan plan;
     private final Program program;
 
@@ -50,7 +49,7 @@ final class TimelineReader {
      * A search often starts a run from a snapshot in the middle of a program. This is the number of calls that had run
      * before the failing run's snapshot; 0 if the failing run has started at the first call.
      */
-    private final int savedAfter;
+    private final int callsBeforeSnapshot;
 
     private final ShownKernel kernel;
 
@@ -61,13 +60,13 @@ final class TimelineReader {
     private final List<String> notes = new ArrayList<>();
 
     /** The last calls of the steps after which the plugin has read nothing. */
-    private final SortedSet<Integer> stepsWithoutState = new TreeSet<>();
+    private final SortedSet<Integer> stepsUnreadByPlugin = new TreeSet<>();
 
-    /** Whether the runs have shown what may be a security bug, so that the pages must not be published. */
-    private boolean sensitive;
+    /** If set, the pages must not be published for a released kernel. */
+    private boolean mayShowSecurityBug;
 
-    TimelineReader(ReadingPlan plan, int savedAfter, ShownKernel kernel) {
-        this.savedAfter = savedAfter;
+    TimelineReader(ReadingPlan plan, int callsBeforeSnapshot, ShownKernel kernel) {
+        this.callsBeforeSnapshot = callsBeforeSnapshot;
         this.plan = plan;
         this.program = plan.finding().program();
         this.kernel = kernel;
@@ -76,7 +75,7 @@ final class TimelineReader {
     /**
      * Reads as many steps as it can.
      *
-     * @param stallingCall the number of a call that is known never to return, or 0 if there is none. That call is not
+     * @param stallingCall the number of a call that is known never to return, or {@link #NO_STALL}. That call is not
      *     run, since waiting for the stall is slow
      */
     Timeline read(int stallingCall, Stop stop) {
@@ -91,12 +90,11 @@ final class TimelineReader {
             runner.close();
         }
         explainUnreadFields();
-        return new Timeline(steps, notes, sensitive);
+        return new Timeline(steps, notes, mayShowSecurityBug);
     }
 
     /** Reads the steps in their order, and stops with a note at the first one that cannot be read. */
     private void readSteps(Vm vm, int stallingCall, Stop stop) {
-        // slowBecause() gives the reason why this VM has no fast snapshots, or null if it has them.
         boolean lacksFastSnapshots = vm.slowBecause() != null;
         if (lacksFastSnapshots) {
             notes.add("No page was read, since each call would cost a boot: " + vm.slowBecause() + ".");
@@ -109,21 +107,21 @@ final class TimelineReader {
             earlier.forEach(before -> vm.run(before, /* profile= */ false));
             vm.save();
         }
-        boolean needsSnapshot = savedAfter > 0;
+        boolean needsSnapshot = callsBeforeSnapshot > 0;
         for (Pause pause : plan.pauses()) {
             if (stop.shouldStop()) {
                 notes.add("The reading was interrupted.");
                 return;
             }
-            if (needsSnapshot && pause.first() > savedAfter) {
+            if (needsSnapshot && pause.first() > callsBeforeSnapshot) {
                 saveAsTheFailingRunDid(vm);
                 needsSnapshot = false;
             }
             boolean stepStalls = pause.has(stallingCall);
             Trace.End end = stepStalls ? Trace.End.STALLED : readStep(vm, pause);
             if (end != Trace.End.PAUSED) {
-                sensitive |= end == Trace.End.PANICKED || end == Trace.End.STALLED;
-                notes.add("No page was read from call " + pause.first() + " on: " + reason(end) + ".");
+                mayShowSecurityBug |= end == Trace.End.PANICKED || end == Trace.End.STALLED;
+                notes.add("No page was read from call " + pause.first() + " on: " + describe(end) + ".");
                 return;
             }
         }
@@ -135,12 +133,12 @@ final class TimelineReader {
      */
     private void saveAsTheFailingRunDid(Vm vm) {
         vm.restore();
-        if (vm.runTo(program, savedAfter, /* profile= */ false).end() == Trace.End.PAUSED) {
+        if (vm.runTo(program, callsBeforeSnapshot, /* profile= */ false).end() == Trace.End.PAUSED) {
             vm.save();
         }
     }
 
-    private static String reason(Trace.End end) {
+    private static String describe(Trace.End end) {
         return switch (end) {
             case PANICKED -> "the kernel panicked";
             case STALLED -> "the kernel stalled";
@@ -165,21 +163,10 @@ final class TimelineReader {
         if (trace.end() != Trace.End.PAUSED) {
             return trace.end();
         }
-        Map<PageAddress, PageWords> observed = new TreeMap<>();
-        for (PageAddress address : addresses) {
-            // The probes follow the step's last call, in the order of the addresses. So this is the call number of the
-            // probe for this address.
-            int call = pause.last() + observed.size() + 1;
-            observed.put(address, new PageWords(observing, trace, call, vm.pageSize()));
-            // states() has the plugin's readings of the kernel's memory, by call number.
-            if (!trace.states().containsKey(call)) {
-                stepsWithoutState.add(pause.last());
-            }
-        }
+        Map<PageAddress, PageWords> observed = observedPages(vm, observing, trace, pause, addresses);
         Map<PageAddress, Content> contents = readContents(vm, pause, probes, observed);
         Map<PageAddress, PageReading> pages = new HashMap<>();
         observed.forEach((address, words) -> {
-            // memory() is the specification's view of the address spaces after the step.
             Vma vma = pause.memory().vma(address.mm(), address.va());
             pages.put(address, words.reading(vma, contents.get(address), kernel.isFullyReadable()));
         });
@@ -187,15 +174,32 @@ final class TimelineReader {
         // the slots that the step's pages used before. The states after the probes do not.
         GuestState state = trace.states().get(pause.first());
         if (state != null) {
-            pages.put(PageAddress.NO_PTE, PageWords.leakedSlots(state, kernel.isFullyReadable()));
+            pages.put(PageAddress.NO_PTE, LeakedSlots.describeFirst(state, kernel.isFullyReadable()));
         }
         steps.put(pause.last(), pages);
         return Trace.End.PAUSED;
     }
 
+    /** Returns what the observing probes of a run have reported, one probe for each of these addresses. */
+    private Map<PageAddress, PageWords> observedPages(
+            Vm vm, Program observing, Trace trace, Pause pause, List<PageAddress> addresses) {
+        Map<PageAddress, PageWords> observed = new TreeMap<>();
+        for (PageAddress address : addresses) {
+            // The probes follow the step's last call, in the order of the addresses. So this is the call number of the
+            // probe for this address.
+            int call = pause.last() + observed.size() + 1;
+            observed.put(address, new PageWords(observing, trace, call, vm.pageSize()));
+            boolean pluginHasReadState = trace.states().containsKey(call);
+            if (!pluginHasReadState) {
+                stepsUnreadByPlugin.add(pause.last());
+            }
+        }
+        return observed;
+    }
+
     /**
      * Continues the paused run, and returns the data and tags of each page that can be read without a fault. Sets
-     * {@link #sensitive} if a page holds a wrong value that may come from another process.
+     * {@link #mayShowSecurityBug} if a page holds a wrong value that may come from another process.
      *
      * @param observations the probes that have already run
      */
@@ -218,9 +222,8 @@ final class TimelineReader {
         Trace trace = vm.runTo(reading, pause.last() + probes.size(), /* profile= */ false);
         // The runner has not judged this run, so check here whether it has read a wrong value.
         Outcome unjudged = new Outcome(reading, trace, /* judged= */ 0, List.of(), /* abandoned= */ null);
-        // observed() compares what the calls have seen with the specification, and returns the failure or null.
         Failure wrong = unjudged.observed(vm.pageSize());
-        sensitive |= wrong != null && wrong.sensitive();
+        mayShowSecurityBug |= wrong != null && wrong.sensitive();
         Map<PageAddress, Content> contents = new HashMap<>();
         callNumbers.forEach((address, call) -> {
             Trace.Completion completion = trace.completion(call);
@@ -255,12 +258,11 @@ final class TimelineReader {
         if (hasSecondCpu) {
             notes.add(unread + ": the second CPU could be changing them.");
         } else if (!kernel.isFullyReadable()) {
-            // The plugin cannot read everything on this kernel, and limit() says why. If the plugin has read a state
-            // after every step, only the saved tags are missing.
-            String missing = stepsWithoutState.isEmpty() ? "Saved tags were not read" : unread;
+            // If the plugin has read a state after every step, only the saved tags are missing.
+            String missing = stepsUnreadByPlugin.isEmpty() ? "Saved tags were not read" : unread;
             notes.add(missing + ": " + kernel.limit() + ".");
-        } else if (!stepsWithoutState.isEmpty()) {
-            notes.add(unread + " after call " + PageAddress.ranges(List.copyOf(stepsWithoutState))
+        } else if (!stepsUnreadByPlugin.isEmpty()) {
+            notes.add(unread + " after call " + PageAddress.ranges(List.copyOf(stepsUnreadByPlugin))
                     + ": the kernel was still at work on user memory.");
         }
     }

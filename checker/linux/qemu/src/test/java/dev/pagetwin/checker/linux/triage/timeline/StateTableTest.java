@@ -190,9 +190,9 @@ class StateTableTest {
         Content varied = Content.ZERO.with(Content.Field.TAG, 0, 16, granule -> granule / 2);
         Content damaged = varied.with(Content.Field.TAG, 255, 1, granule -> 1);
 
-        assertThat(PageWords.values(varied, Content.Field.TAG))
+        assertThat(ContentText.of(varied, Content.Field.TAG))
                 .startsWith("0*2,1*2,2*2,#")
-                .isNotEqualTo(PageWords.values(damaged, Content.Field.TAG));
+                .isNotEqualTo(ContentText.of(damaged, Content.Field.TAG));
     }
 
     @Test

@@ -1,0 +1,145 @@
+package dev.pagetwin.checker.linux.triage.repro;
+
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Computes the values that {@link CTemplates#fill} puts into the templates for one call. A placeholder is a name in
+ * braces, such as <code>{len}</code>. Each argument of a call has a placeholder, and this class adds those that are
+ * derived from the arguments.
+ *
+ * <p>An access to several pages or granules (the 16 bytes that share a tag) stands in C loops. In these loops, the
+ * variable {@code i} counts pages and {@code g} granules.
+ */
+final class Placeholders {
+    /** Matches the names of the calls whose range the ABI allows to be given as a tagged pointer. */
+    private static final String TAKES_TAGGED_POINTER =
+            "madvise.*|collapse|ksm|m(un)?lock|munmap|mprotect|mremap|migrate|inspect|vmsplice";
+
+    /**
+     * A program numbers the granules of a page of this size. In a larger page, the macro {@code GRANULE} of helpers.txt
+     * spreads those granules over the whole page.
+     */
+    private static final int SMALLEST_PAGE_SIZE = 4096;
+
+    /** Matches a character that may not appear in the test's name, which becomes a C string. */
+    private static final String UNSAFE_IN_NAME = "[^\\w :.-]";
+
+    private final KernelCex cex;
+    private final Program program;
+    private final Call call;
+    private final Map<String, Object> values = new HashMap<>();
+
+    private Placeholders(KernelCex cex, Call call) {
+        this.cex = cex;
+        this.program = cex.finding().program();
+        this.call = call;
+    }
+
+    /** Returns the values of all placeholders for a call of the counterexample, by name. */
+    static Map<String, Object> valuesFor(KernelCex cex, Call call) {
+        Placeholders placeholders = new Placeholders(cex, call);
+        placeholders.putArguments();
+        placeholders.putAddressesAndStoredValue();
+        placeholders.putProgramValues();
+        return placeholders.values;
+    }
+
+    private void putArguments() {
+        for (Arg arg : Arg.values()) {
+            // An argument that the call does not take comes from the setup.
+            Call source = call.type().takes(arg) ? call : program.setup();
+            values.put(arg.text(), source.get(arg));
+        }
+    }
+
+    private void putAddressesAndStoredValue() {
+        // PAGE(n) is the address of page n. A loop starts at the call's first page, as in PAGE(3 + i). The template
+        // leaves out the first summand if it is 0.
+        String pageInLoop = "PAGE({va:;{va} + }i)";
+        boolean coversSeveralPages = call.has(Arg.LEN);
+        boolean coversSeveralGranules = call.has(Arg.GRANULES);
+        String page = tagged(coversSeveralPages ? pageInLoop : "PAGE({va})", call.get(Arg.VA_TAG));
+        String granule = coversSeveralGranules ? "g" : "{granule}";
+        boolean namesGranule = call.has(Arg.GRANULE) || coversSeveralGranules;
+        String rangeStart = tagged("PAGE({va})", rangeTag());
+
+        values.put("pointer", rangeStart);
+        values.put("range", rangeStart + ", {len} * SIZE");
+        values.put("target", tagged("PAGE({to})", call.get(Arg.TO_TAG)));
+        // The address that an instruction accesses.
+        values.put("at", namesGranule ? page + " + GRANULE(" + granule + ")" : page);
+        values.put("value", storedValue(granule));
+        // Whether an mremap moves its range, or only resizes it.
+        values.put("moves", call.get(Arg.TO) == call.va() ? 0 : 1);
+    }
+
+    /**
+     * The tag in the pointer to a call's range, or 0. With {@code setup tagged=yes}, each call that the ABI allows to
+     * take a tagged pointer gets tag 1, unless it has its own.
+     */
+    private int rangeTag() {
+        boolean takesTag = call.type().text().matches(TAKES_TAGGED_POINTER);
+        return program.uses(Arg.TAGGED) && takesTag && !call.has(Arg.VA_TAG) ? 1 : call.get(Arg.VA_TAG);
+    }
+
+    /** Wraps the C expression for an address so that the pointer carries a tag, unless the tag is 0. */
+    private static String tagged(String address, int tag) {
+        return tag == 0 ? address : "TAGGED(" + address + ", " + tag + ")";
+    }
+
+    /** Returns the expression for the data or tag that a call stores, which may vary by page and by granule. */
+    private String storedValue(String granule) {
+        boolean storesTags = call.type().takes(Arg.TAG);
+        List<String> terms = new ArrayList<>(List.of(storesTags ? "{tag}" : "{data}"));
+        // With "vary", the value counts up from page to page, and i is the index of the page.
+        if (call.has(Arg.VARY) && call.has(Arg.LEN)) {
+            terms.add("i");
+        }
+        if (call.is(Arg.VARY, "by-granule")) {
+            terms.add(granule);
+            // There are only 16 tags. Adding granule / 16 keeps the pattern from repeating every 16 granules.
+            terms.add(granule + " / " + Content.TAGS);
+        }
+        if (terms.size() == 1) {
+            return terms.get(0);
+        }
+        // Data must stay below TORN (255), the value by which the checker represents a garbled granule.
+        int modulus = storesTags ? Content.TAGS : Content.TORN;
+        return "(" + String.join(" + ", terms) + ") % " + modulus;
+    }
+
+    /** Adds the placeholders that describe the whole program, for helpers.txt. A flag is 0 or 1. */
+    private void putProgramValues() {
+        // The size in bytes of what the program calls a page. Arg.HUGETLB is the order of a hugetlb page, or else 0.
+        long unit = (long) cex.pageSize() << program.setup().get(Arg.HUGETLB);
+        // For each page of the program, the hugetlb pool needs one page in the file and two in each process: a private
+        // copy and a hugetlb reservation. The words of Arg.MM are the names of the possible processes.
+        int processes = Arg.MM.words().size();
+        int poolPages = (2 * processes + 1) * program.setup().get(Arg.PAGES);
+
+        values.put("name", cex.finding().failure().title().replaceAll(UNSAFE_IN_NAME, "_"));
+        values.put("page-size", cex.pageSize());
+        values.put("unit", unit);
+        values.put("unit-kb", unit / 1024);
+        values.put("spread", unit > SMALLEST_PAGE_SIZE ? 1 : 0);
+        values.put("pool-size", poolPages);
+        // The byte that fills the source of UFFDIO_COPY.
+        values.put("copied", Content.COPIED);
+        // A data value from this one on is stored as pseudo-random bytes, which do not compress.
+        values.put("noise", Content.NOISE);
+        values.put("noisy", program.calls().stream().anyMatch(Placeholders::storesNoise) ? 1 : 0);
+    }
+
+    /** Whether a call may store data that stands for pseudo-random bytes; see {@link Content#NOISE}. */
+    private static boolean storesNoise(Call call) {
+        return call.type().takes(Arg.DATA) && (call.get(Arg.DATA) >= Content.NOISE || call.is(Arg.VARY, "by-granule"));
+    }
+}
