@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds out for the {@link Judge} whether the programs of a finding show a possible security bug of the base, the kernel
- * without the patch. Such programs might work against released kernels, and must stay private. Even programs that fail
- * harmlessly on the patched kernel may crash the base.
+ * Finds out for the {@link Judge} whether the programs of a finding show a possible security bug of the base, the
+ * kernel without the patch. Such programs might work against released kernels, and must stay private. Even programs
+ * that fail harmlessly on the patched kernel may crash the base.
  *
  * <p>The command {@code linux replay} tries other timings of a published program: other delays of its races, and other
  * failed allocations. So those timings must be harmless too.

@@ -29,8 +29,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * failure repeats on the patched kernel, and the same programs do not show it on the base.
  *
  * <p>The base may have the bug all the same, since even a harmless patch shifts timing, page frames and allocations. So
- * the inquiry varies the programs in the ways that {@link #judge} lists. The result is {@link Known} if the base has the
- * bug, {@link New} if the patch is to blame, and {@link Unconfirmed} if the runs prove neither.
+ * the inquiry varies the programs in the ways that {@link #judge} lists. The result is {@link Known} if the base has
+ * the bug, {@link New} if the patch is to blame, and {@link Unconfirmed} if the runs prove neither.
  */
 final class BaseInquiry {
     private final DisputedFailure disputed;

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the sweeps of a {@link BaseInquiry}, and keeps the log of its questions and answers. A <i>sweep</i> runs variants
- * of the failing programs on the base, the kernel without the patch, until one of them shows the bug.
+ * Runs the sweeps of a {@link BaseInquiry}, and keeps the log of its questions and answers. A <i>sweep</i> runs
+ * variants of the failing programs on the base, the kernel without the patch, until one of them shows the bug.
  *
  * <p>Budgets are in the unit of {@link Runner#cost()}, the cost of an average call.
  */
@@ -41,7 +41,8 @@ final class BaseSweeps {
     }
 
     /**
-     * Returns the first variant that shows the bug, or null. Only the end of the stream or an interrupt stops the sweep.
+     * Returns the first variant that shows the bug, or null. Only the end of the stream or an interrupt stops the
+     * sweep.
      *
      * @param budget the cost at which the stream ends by itself. A sweep that reaches it is logged as unfinished.
      */

@@ -111,7 +111,8 @@ public final class Bugs {
      * bug. Each signature is granted at most one extra triage.
      */
     private boolean grantExtraTriage(Finding unshrunk, List<Bug> sameTitle) {
-        // If a baseline file accepts all those bugs, or is likely to, a failure that is merged with them goes unnoticed.
+        // If a baseline file accepts all those bugs, or is likely to, a failure that is merged with them goes
+        // unnoticed.
         boolean mayBeAccepted = sameTitle.stream()
                 .allMatch(bug -> unshrunk.failure().source() == Failure.Source.BASE || judge.listed(bug.finding()));
         // A promise is a guarantee of the kernel's ABI, and each of its test cases can be a separate bug.

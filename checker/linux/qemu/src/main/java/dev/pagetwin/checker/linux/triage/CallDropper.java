@@ -19,7 +19,8 @@ import java.util.function.Supplier;
 
 /**
  * The edits of the {@link Shrinker} that drop calls from the failing program. Each edit is offered to the
- * {@link ShrinkingCase}, which adopts it if the failure remains. So {@code current.program()} may change after each try.
+ * {@link ShrinkingCase}, which adopts it if the failure remains. So {@code current.program()} may change after each
+ * try.
  *
  * <p>A <i>step</i> is one call, or calls that race and can only be dropped together.
  */

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 
 /**
  * The last question of a {@link BaseInquiry}: does the base, the kernel without the patch, show the bug in one of the
- * {@link NearbyPrograms}? A harmless patch can make an old bug easier to reach, so that the base needs one call more, or
- * another order of calls.
+ * {@link NearbyPrograms}? A harmless patch can make an old bug easier to reach, so that the base needs one call more,
+ * or another order of calls.
  *
  * <p>If the base does not show the bug, the patch is to blame, and this class also decides whether the failure is safe
  * to publish. A program that might show a security bug of the base could work against released kernels.

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Decides for a {@link NearbyInquiry} whether the base, the kernel without the patch, shows the disputed bug in a nearby
- * program. A nearby program differs from the failing program by one edit, such as an added call.
+ * Decides for a {@link NearbyInquiry} whether the base, the kernel without the patch, shows the disputed bug in a
+ * nearby program. A nearby program differs from the failing program by one edit, such as an added call.
  *
  * <p>Failures are first matched by their <i>title</i>, a short description such as {@code WARNING in unuse_pte}.
  */

@@ -27,9 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The smallest failing case that a {@link Shrinker} has found so far. A case is a failing program, its failure, and any
  * earlier programs that must run before it in the same boot.
  *
- * <p>The {@code try} methods take an edited case, called a candidate, and run it on the kernel. If the candidate has the
- * same failure, it is adopted as the current case and the method returns true. Once the budget is spent, candidates are
- * refused without a run.
+ * <p>The {@code try} methods take an edited case, called a candidate, and run it on the kernel. If the candidate has
+ * the same failure, it is adopted as the current case and the method returns true. Once the budget is spent, candidates
+ * are refused without a run.
  */
 final class ShrinkingCase {
     /** The budget for one failure. Budgets are in the unit of {@link Runner#cost()}, the cost of an average call. */

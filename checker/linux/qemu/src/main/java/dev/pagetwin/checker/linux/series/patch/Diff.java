@@ -7,7 +7,8 @@ import java.util.regex.Pattern;
 
 /**
  * The file headers and unified hunks of a text, without the prose between them. The prose must not reach GNU patch,
- * which would run any ed script that it finds there. The option {@code --unified} prevents that for the first file only.
+ * which would run any ed script that it finds there. The option {@code --unified} prevents that for the first file
+ * only.
  *
  * @param text the input for GNU patch; or, if the diff is {@code binary}, the whole original text for git
  * @param paths every path that a header names, without its first component

@@ -8,8 +8,8 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * The shape of a top-level C declaration, which a {@link DeclarationBuilder} collects. The outline is the tokens outside
- * all brackets and attributes, with each opening bracket standing for all that it encloses.
+ * The shape of a top-level C declaration, which a {@link DeclarationBuilder} collects. The outline is the tokens
+ * outside all brackets and attributes, with each opening bracket standing for all that it encloses.
  *
  * <p>The outline tells whether a declaration is <em>removable</em>: without effect on the object file unless other code
  * names it. Only three shapes are removable:
