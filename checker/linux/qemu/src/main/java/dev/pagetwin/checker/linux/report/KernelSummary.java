@@ -25,6 +25,7 @@ import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.litmus.Sweep;
 import dev.pagetwin.checker.linux.search.replay.Replayer;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.linux.series.coverage.CoverageAdvice;
 import dev.pagetwin.checker.linux.series.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.triage.Bug;
@@ -594,7 +595,7 @@ public final class KernelSummary {
         report.gaps().forEach(gap -> notes.add(new Note(Topic.UNTESTED, gap.text(), relevanceOfGaps)));
         report.places(Status.NOT_BUILT).forEach(place -> line(Topic.UNTESTED, "not built, " + place));
         if (passesInFull) {
-            CoverageGate.advice(report).forEach(advice -> line(Topic.UNTESTED, advice));
+            CoverageAdvice.advice(report).forEach(advice -> line(Topic.UNTESTED, advice));
         }
         // Two kinds of lines do not count. A FOLDED line has no instruction of its own, although its condition ran. An
         // EXEMPT line cannot run in this guest, whatever the program.

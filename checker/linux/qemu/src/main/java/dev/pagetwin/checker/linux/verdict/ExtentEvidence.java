@@ -8,6 +8,7 @@ import dev.pagetwin.checker.linux.search.Scheduler;
 import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.series.coverage.CoverageAdvice;
 import dev.pagetwin.checker.linux.series.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import java.util.List;
@@ -97,7 +98,7 @@ public sealed interface ExtentEvidence extends Evidence {
 
         @Override
         public TestResult addDetails(TestResult result) {
-            return fallsShort() ? result.withDetail(CoverageGate.explain(report)) : result;
+            return fallsShort() ? result.withDetail(CoverageAdvice.explain(report)) : result;
         }
     }
 }

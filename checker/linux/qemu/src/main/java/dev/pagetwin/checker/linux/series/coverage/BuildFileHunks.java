@@ -8,8 +8,7 @@ import java.util.regex.Pattern;
 
 /**
  * Decides which lines count for coverage in a changed file that is neither C nor assembly, and finds a {@link Probe}
- * for each such line. A probe is a set of instructions: the line has run if one of them has. A {@link Site} is a line
- * with its probe.
+ * for each such line. A probe is a set of instructions: the line has run if one of them has.
  *
  * <ul>
  *   <li>A Makefile's line counts as run if any code ran in the objects that it concerns.
@@ -29,17 +28,17 @@ final class BuildFileHunks {
     private static final int NOT_IN_HELP = Integer.MAX_VALUE;
 
     private final Series.FileChange change;
-    private final Probes probes;
+    private final CompiledCode compiledCode;
     /** The file's lines before the series, with comments and help texts blanked. */
     private final List<String> before;
     /** The same lines after the series. */
     private final List<String> after;
 
-    BuildFileHunks(Series.FileChange change, Probes probes) {
+    BuildFileHunks(Series.FileChange change, CompiledCode compiledCode) {
         this.change = change;
-        this.probes = probes;
-        this.before = withoutProse(change.path(), change.before());
-        this.after = withoutProse(change.path(), change.after());
+        this.compiledCode = compiledCode;
+        this.before = withoutCommentsAndHelp(change.path(), change.before());
+        this.after = withoutCommentsAndHelp(change.path(), change.after());
     }
 
     /** False if only comments, help texts and white space differ. */
@@ -58,7 +57,7 @@ final class BuildFileHunks {
         }
         if (RUST_OR_DEVICE_TREE.matcher(change.path()).matches()
                 && !change.after().isEmpty()) {
-            // These languages are not built. The whole hunk gets a single site, as a deletion does.
+            // These languages are not built. The whole hunk gets a single line, as a deletion does.
             return HunkProbes.ofDeletion(
                     change, hunk, new Site(Math.max(1, hunk.newStart()), Probe.FILE, /* folded= */ false));
         }
@@ -84,17 +83,17 @@ final class BuildFileHunks {
      */
     private Probe probeOfMakefileLine(String line, List<String> oldWords) {
         String directory = change.path().replaceFirst("[^/]*$", "");
-        List<String> named = OBJECT_OR_DIRECTORY
+        List<String> namedObjects = OBJECT_OR_DIRECTORY
                 .matcher(line)
                 .results()
                 .map(match -> match.group())
                 .toList();
-        if (named.isEmpty() && line.matches("(?i).*flags.*")) {
-            return probes.files(path -> path.startsWith(directory));
+        if (namedObjects.isEmpty() && line.matches("(?i).*flags.*")) {
+            return compiledCode.files(path -> path.startsWith(directory));
         }
-        List<String> added =
-                named.stream().filter(name -> !oldWords.contains(name)).toList();
-        List<String> counted = added.isEmpty() ? named : added;
+        List<String> addedObjects =
+                namedObjects.stream().filter(name -> !oldWords.contains(name)).toList();
+        List<String> counted = addedObjects.isEmpty() ? namedObjects : addedObjects;
         return Probe.any(counted.stream().map(name -> probeOfObject(directory, name)));
     }
 
@@ -102,7 +101,7 @@ final class BuildFileHunks {
     private Probe probeOfObject(String directory, String name) {
         // Both rmap.o and CFLAGS_rmap.o become "rmap.", which rmap.c and rmap.S start with.
         String stem = directory + name.replaceFirst("^[A-Z_]+_", "").replaceFirst("o$", "");
-        return probes.files(path -> path.startsWith(stem));
+        return compiledCode.files(path -> path.startsWith(stem));
     }
 
     private boolean changesWords(Series.Hunk hunk) {
@@ -118,7 +117,7 @@ final class BuildFileHunks {
     }
 
     /** The lines of a file, with comments and Kconfig's help texts blanked. */
-    private static List<String> withoutProse(String path, String text) {
+    private static List<String> withoutCommentsAndHelp(String path, String text) {
         boolean hasComments = HAS_HASH_COMMENTS.matcher(path).matches();
         List<String> lines = new ArrayList<>();
         // The indentation of the keyword "help". The help text is the following lines that are indented further.

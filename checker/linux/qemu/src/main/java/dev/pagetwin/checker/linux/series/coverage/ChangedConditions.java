@@ -2,6 +2,8 @@ package dev.pagetwin.checker.linux.series.coverage;
 
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
+import dev.pagetwin.checker.linux.series.coverage.binary.SourceLine;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashSet;
@@ -49,8 +51,8 @@ final class ChangedConditions {
     BitSet branches(Stacks stacks) {
         BitSet branches = new BitSet();
         if (!starts.isEmpty()) {
-            stacks.branchesNear(starts).forEach((branch, inlineChain) -> {
-                if (!Collections.disjoint(inlineChain, conditionLines) && !asserts(inlineChain.get(0))) {
+            stacks.conditionalBranches().inFunctionsContaining(starts).forEach((branch, inlineChain) -> {
+                if (!Collections.disjoint(inlineChain, conditionLines) && !hasAssertion(inlineChain.get(0))) {
                     branches.set(branch);
                 }
             });
@@ -59,7 +61,7 @@ final class ChangedConditions {
     }
 
     /** Whether a line has an assertion such as {@code VM_BUG_ON} or {@code WARN_ON_ONCE}. */
-    private boolean asserts(SourceLine place) {
+    private boolean hasAssertion(SourceLine place) {
         String path = place.path();
         int line = place.number();
         return tree.inputs().contains(path)

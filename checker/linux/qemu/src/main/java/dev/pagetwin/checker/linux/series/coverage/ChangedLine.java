@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.series.coverage.binary.SourceLine;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -41,6 +42,11 @@ public record ChangedLine(String path, int number, String function, Status statu
     /** Returns a copy that is marked as not run, with the status that belongs to the reason. */
     ChangedLine notRun(Reason why) {
         return new ChangedLine(path, number, function, why.status(), why, deleted);
+    }
+
+    /** Returns a copy that is marked as not run, although it is built and nothing excuses it. */
+    ChangedLine neverRan() {
+        return notRun(Reason.NONE);
     }
 
     ChangedLine asDeleted() {

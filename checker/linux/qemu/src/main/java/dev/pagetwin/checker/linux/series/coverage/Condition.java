@@ -1,7 +1,13 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
+import dev.pagetwin.checker.linux.common.csyntax.Lexer;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.common.csyntax.Unit.Kind;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * A condition in the source, such as the head of an {@code if} or a loop, that kept changed lines from running.
@@ -10,6 +16,34 @@ import java.util.Set;
  * @param names the variables, fields and functions that it tests, directly or through local variables
  */
 public record Condition(String path, int line, String text, Set<String> names) {
+    /**
+     * Describes a unit as a condition. If it tests a variable that the function has assigned earlier, the names
+     * in that assignment count as tested too. For example, after {@code on = enabled;} the test {@code if (on)} also
+     * tests {@code enabled}.
+     */
+    static Condition of(PatchedTree tree, SourceFunction function, Unit control) {
+        Set<String> names = new HashSet<>(control.names());
+        for (Unit unit : function.body()) {
+            int equalsSign = unit.words().indexOf("=");
+            boolean isEarlierAssignment = equalsSign > 0 && unit.last() < control.first();
+            if (isEarlierAssignment && control.names().contains(unit.words().get(equalsSign - 1))) {
+                names.addAll(unit.names());
+            }
+        }
+        return new Condition(function.path(), control.first(), textOf(tree, function.path(), control), names);
+    }
+
+    /** Returns the source text of a condition, joined into one line, without comments and outer braces. */
+    private static String textOf(PatchedTree tree, String path, Unit control) {
+        String joinedLines = Lexer.blank(tree.text(path), Lexer.Kind.COMMENT)
+                .lines()
+                .skip(control.first() - 1)
+                .limit(control.last() - control.first() + 1)
+                .collect(Collectors.joining(" "));
+        String withoutOuterBraces = joinedLines.replaceAll("^[\\s}]+|[\\s{]+$", "");
+        return withoutOuterBraces.replaceAll("\\s+", " ");
+    }
+
     boolean tests(Knob knob) {
         return !Collections.disjoint(knob.state(), names);
     }

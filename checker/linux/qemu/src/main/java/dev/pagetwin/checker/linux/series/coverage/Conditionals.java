@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.series.coverage;
 
 import dev.pagetwin.checker.linux.common.csyntax.IfSection;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
 import dev.pagetwin.checker.linux.series.kbuild.config.Formula;
 import dev.pagetwin.checker.linux.series.kbuild.config.Truth;
 import java.util.ArrayList;
@@ -21,9 +22,9 @@ record Conditionals(List<Arm> arms) {
     /**
      * One arm, from the line of its own directive to the line of the next directive.
      *
-     * @param absence why the arm is left out, if it is
+     * @param whyLeftOut why the arm is left out, if it is
      */
-    record Arm(int first, int last, Truth built, Reason absence) {
+    record Arm(int first, int last, Truth isBuilt, Reason whyLeftOut) {
         boolean contains(int line) {
             return first < line && line < last;
         }
@@ -68,21 +69,21 @@ record Conditionals(List<Arm> arms) {
      * Returns the reason to report if an arm is left out. If more config options would build it, the reason names them.
      *
      * @param guard the formula that the arm's condition holds, and the conditions of all earlier arms do not
-     * @param fallback whether an earlier arm is built in its place
+     * @param isEarlierArmBuilt whether an earlier arm is built in its place
      */
-    private static Reason whyLeftOut(Formula guard, Set<String> options, boolean fallback) {
-        Optional<Set<String>> lacking = guard.lacks(options::contains);
-        if (lacking.isPresent() && !lacking.get().isEmpty()) {
-            return Reason.of(Reason.Kind.OPTION, lacking.get());
+    private static Reason whyLeftOut(Formula guard, Set<String> options, boolean isEarlierArmBuilt) {
+        Optional<Set<String>> missingOptions = guard.lacks(options::contains);
+        if (missingOptions.isPresent() && !missingOptions.get().isEmpty()) {
+            return Reason.of(Reason.Kind.OPTION, missingOptions.get());
         }
         // An empty optional means that enabling more options cannot build the arm. An example is the #else of an #ifdef
         // whose option is enabled.
-        return Reason.of(fallback || lacking.isEmpty() ? Reason.Kind.ELSE : Reason.Kind.IFDEF, List.of());
+        return Reason.of(isEarlierArmBuilt || missingOptions.isEmpty() ? Reason.Kind.ELSE : Reason.Kind.IFDEF, List.of());
     }
 
     /** Whether the place just before this line was left out. */
     boolean excludes(int line) {
-        return excluding(line).isPresent();
+        return outermostExcludingArm(line).isPresent();
     }
 
     /**
@@ -90,12 +91,12 @@ record Conditionals(List<Arm> arms) {
      * which only carries the reason. If nested arms are left out, the outermost arm gives the reason.
      */
     Probe absence(int line) {
-        return excluding(line).map(arm -> Probe.absent(arm.absence)).orElse(Probe.NO_CODE);
+        return outermostExcludingArm(line).map(arm -> Probe.absent(arm.whyLeftOut)).orElse(Probe.NO_CODE);
     }
 
-    private Optional<Arm> excluding(int line) {
+    private Optional<Arm> outermostExcludingArm(int line) {
         return arms.stream()
-                .filter(arm -> arm.built == Truth.NO && arm.first < line && line <= arm.last)
+                .filter(arm -> arm.isBuilt == Truth.NO && arm.first < line && line <= arm.last)
                 .min(Comparator.comparingInt(Arm::first));
     }
 
@@ -104,6 +105,6 @@ record Conditionals(List<Arm> arms) {
      * arm around {@code line} is known to be built, or contains {@code witness} too.
      */
     boolean builtWith(int line, int witness) {
-        return arms.stream().allMatch(arm -> arm.built == Truth.YES || !arm.contains(line) || arm.contains(witness));
+        return arms.stream().allMatch(arm -> arm.isBuilt == Truth.YES || !arm.contains(line) || arm.contains(witness));
     }
 }

@@ -29,7 +29,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     public static final CoverageReport EMPTY = new CoverageReport(List.of(), List.of(), List.of());
 
     /** Up to this many functions, {@link #functionsThatRan} lists line numbers as well as names. */
-    private static final int FEW_FUNCTIONS = 3;
+    private static final int MAX_FUNCTIONS_WITH_LINES = 3;
 
     /** Returns a copy with other hunks and with further gaps. Each gap keeps only the lines that the new hunks have. */
     CoverageReport with(List<HunkCoverage> newHunks, List<Gap> moreGaps) {
@@ -54,7 +54,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return hunks.stream().mapToInt(hunk -> hunk.count(status)).sum();
     }
 
-    /** Returns the number of changed lines that are expected to run; see {@link ChangedLine#counts}. */
+    /** Returns the number of changed lines that are expected to run, on which the percentage is based. */
     public int counted() {
         return (int) lines().stream().filter(ChangedLine::counts).count();
     }
@@ -70,6 +70,32 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     /** Whether there are changed lines, and each is either not built or exempt because the guest cannot reach it. */
     public boolean nothingBuilt() {
         return !lines().isEmpty() && count(Status.NOT_BUILT) + count(Status.EXEMPT) == lines().size();
+    }
+
+    /** Returns the lines that never ran because the run did not set a new knob. */
+    List<ChangedLine> linesBehindKnobs() {
+        return gaps.stream()
+                .filter(Gap::isBehindKnob)
+                .flatMap(gap -> gap.lines().stream())
+                .toList();
+    }
+
+    /** Returns the unset knobs that guard any gap. */
+    List<Knob> guardingKnobs() {
+        return gaps.stream()
+                .flatMap(gap -> gap.knobs().stream())
+                .distinct()
+                .toList();
+    }
+
+    /**
+     * Returns the new knobs that a gap's condition tests. Setting such a knob differently may make the gap's lines run.
+     */
+    List<Knob> knobsTestedBefore(Gap gap) {
+        Condition condition = gap.condition();
+        return knobs.stream()
+                .filter(knob -> knob.writable() && condition != null && condition.tests(knob))
+                .toList();
     }
 
     /** The count in words, such as {@code 14 of 16 changed lines ran}. */
@@ -131,12 +157,11 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
      * functions. Empty if none ran.
      */
     public String functionsThatRan() {
-        Collection<List<ChangedLine>> linesByFunction =
+        Collection<List<ChangedLine>> linesByFunctionOrFile =
                 group(ChangedLine::ran, line -> line.file() + ":" + line.function());
         Collection<List<ChangedLine>> functions = functions(ChangedLine::ran);
-        // Unlike "functions", "linesByFunction" also has groups for the lines outside any function.
-        if (linesByFunction.size() <= FEW_FUNCTIONS || functions.isEmpty()) {
-            return linesByFunction.stream()
+        if (linesByFunctionOrFile.size() <= MAX_FUNCTIONS_WITH_LINES || functions.isEmpty()) {
+            return linesByFunctionOrFile.stream()
                     .map(CoverageReport::locationInFunction)
                     .collect(Collectors.joining(", "));
         }

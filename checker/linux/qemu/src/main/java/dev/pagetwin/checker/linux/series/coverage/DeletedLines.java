@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.series.coverage;
 
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.linux.series.coverage.binary.SourceLine;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -23,7 +24,7 @@ import java.util.Set;
  */
 public final class DeletedLines {
     /** The coverage of the reversed series, on the base. */
-    private final PatchCoverage reversed;
+    private final PatchCoverage reversedSeries;
 
     /** The deleted lines that have to run, numbered as in the base. */
     private final Set<SourceLine> requiredLines = new HashSet<>();
@@ -35,14 +36,14 @@ public final class DeletedLines {
      * Chooses the deleted lines that count.
      *
      * @param patched the coverage of the series, on the patched kernel
-     * @param reversed the coverage of the reversed series, on the base
+     * @param reversedSeries the coverage of the reversed series, on the base
      */
-    public DeletedLines(PatchCoverage patched, PatchCoverage reversed) {
-        this.reversed = reversed;
+    public DeletedLines(PatchCoverage patched, PatchCoverage reversedSeries) {
+        this.reversedSeries = reversedSeries;
         // Only the lines matter here, and not whether they ran, so an empty set of executed instructions is passed.
         // Both lists have the same hunks in the same order.
         List<HunkCoverage> newHunks = patched.lines(new BitSet()).hunks();
-        List<HunkCoverage> oldHunks = reversed.lines(new BitSet()).hunks();
+        List<HunkCoverage> oldHunks = reversedSeries.lines(new BitSet()).hunks();
         for (int i = 0; i < newHunks.size(); i++) {
             // Rewritten lines are measured in the patched kernel. The lines of a removed function are left out too,
             // because the deleted calls to it are measured.
@@ -57,19 +58,18 @@ public final class DeletedLines {
 
     /** Whether a hunk removes code: it has code in the base, and less or none in the patched kernel. */
     private static boolean losesCode(HunkCoverage before, HunkCoverage after) {
-        // deletion() is true if that side of the hunk has no code lines of its own.
         return !before.deletion()
                 && (after.deletion() || before.lines().size() > after.lines().size());
     }
 
     /** The instructions of the deleted lines that have not run, given the instructions that the base has run. */
     public BitSet missed(BitSet executed) {
-        return requiredLines.isEmpty() ? new BitSet() : missedIn(reversed.measure(executed));
+        return requiredLines.isEmpty() ? new BitSet() : missedIn(reversedSeries.measure(executed));
     }
 
     /** Returns the instructions of the deleted lines that never ran according to a report on the base. */
     private BitSet missedIn(CoverageReport ofBase) {
-        return reversed.instructions(ofBase.lines().stream()
+        return reversedSeries.instructions(ofBase.lines().stream()
                 .filter(line -> line.status() == Status.NEVER_RAN && requiredLines.contains(line.place()))
                 .toList());
     }
@@ -93,7 +93,7 @@ public final class DeletedLines {
         base.boot(executed);
         // Start with the fast measurement. The full measurement also exempts unreachable lines, but it takes longer
         // than running the first few programs. Those programs usually run all the lines anyway.
-        BitSet missed = missedIn(reversed.lines(executed));
+        BitSet missed = missedIn(reversedSeries.lines(executed));
         for (int i = 0; i < programs.size(); i++) {
             if (missed.isEmpty() || context.stop().shouldStop()) {
                 break;
@@ -118,7 +118,7 @@ public final class DeletedLines {
         if (requiredLines.isEmpty() || interrupted) {
             return report;
         }
-        CoverageReport ofBase = reversed.measure(executed);
+        CoverageReport ofBase = reversedSeries.measure(executed);
         List<HunkCoverage> hunks = new ArrayList<>();
         for (int i = 0; i < report.hunks().size(); i++) {
             HunkCoverage hunk = report.hunks().get(i);
@@ -146,13 +146,13 @@ public final class DeletedLines {
     public static CoverageReport withoutBase(CoverageReport report) {
         List<HunkCoverage> hunks = new ArrayList<>();
         for (HunkCoverage hunk : report.hunks()) {
-            hunks.add(hunk.deletion() ? hunk.map(DeletedLines::untested) : hunk);
+            hunks.add(hunk.deletion() ? hunk.map(DeletedLines::markUntestedWithoutBase) : hunk);
         }
         return report.with(hunks, /* moreGaps= */ List.of());
     }
 
     /** Marks a line that stood in for deleted statements as not run, for lack of a base. */
-    private static ChangedLine untested(ChangedLine line) {
+    private static ChangedLine markUntestedWithoutBase(ChangedLine line) {
         return line.ran() && !line.function().isEmpty() ? line.notRun(Reason.of(Reason.Kind.NO_BASE, List.of())) : line;
     }
 

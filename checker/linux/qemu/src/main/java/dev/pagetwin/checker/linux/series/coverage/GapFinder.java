@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.series.coverage;
 
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -23,33 +24,40 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class GapFinder {
     /** The order of gaps in the report. */
     private static final Comparator<Gap> MOST_USEFUL_FIRST =
-            Comparator.comparingInt(GapFinder::knobRank).thenComparingInt(gap -> gap.wholeFunction() ? 0 : 1);
+            Comparator.comparing(GapFinder::knobRelation).thenComparingInt(gap -> gap.wholeFunction() ? 0 : 1);
 
     /** What the lines of one gap have in common. */
     private record GapKey(
             String path, String function, @Nullable Condition condition) {}
 
+    /** How a gap relates to the unset knobs, in the order of the report. */
+    private enum KnobRelation {
+        CONDITION_TESTS_KNOB,
+        IN_WRITE_HANDLER,
+        UNGUARDED
+    }
+
     private final PatchedTree tree;
     private final LineTable table;
+    private final ExecutedSource executedSource;
     private final LastConditions conditions;
     private final List<Knob> unsetKnobs;
 
     GapFinder(PatchedTree tree, LineTable table, BitSet executed, List<Knob> unsetKnobs) {
         this.tree = tree;
         this.table = table;
-        this.conditions = new LastConditions(tree, table, executed);
+        ExecutedSource executedSource = new ExecutedSource(table, executed);
+        this.executedSource = executedSource;
+        this.conditions = new LastConditions(tree, executedSource);
         this.unsetKnobs = unsetKnobs;
     }
 
-    /**
-     * Returns a gap's place in the report: 0 if a condition tests an unset knob, 1 if the gap is in the function that
-     * handles writes to a knob, and 2 if no knob guards it.
-     */
-    private static int knobRank(Gap gap) {
+    /** Tells how an unset knob guards a gap, if one does. */
+    private static KnobRelation knobRelation(Gap gap) {
         if (!gap.isBehindKnob()) {
-            return 2;
+            return KnobRelation.UNGUARDED;
         }
-        return gap.condition() != null ? 0 : 1;
+        return gap.condition() != null ? KnobRelation.CONDITION_TESTS_KNOB : KnobRelation.IN_WRITE_HANDLER;
     }
 
     /**
@@ -63,7 +71,7 @@ final class GapFinder {
      */
     boolean isBehindKnob(ChangedLine line) {
         if (line.ran()) {
-            return shortCircuit(line).isPresent();
+            return shortCircuitByKnob(line).isPresent();
         }
         return line.status() == Status.FOLDED
                 && !guardingKnobs(line, lastCondition(line)).isEmpty();
@@ -93,7 +101,7 @@ final class GapFinder {
     private boolean functionNeverRan(ChangedLine line) {
         SourceFunction function = functionOf(line).orElse(null);
         return function != null
-                && !conditions.entered(function)
+                && !executedSource.entered(function)
                 && !table.instructions(function).isEmpty();
     }
 
@@ -115,7 +123,7 @@ final class GapFinder {
 
     /** Returns the last condition that ran on the way to a line, or null if none is found. */
     private @Nullable Condition lastCondition(ChangedLine line) {
-        Optional<Condition> condition = shortCircuit(line);
+        Optional<Condition> condition = shortCircuitByKnob(line);
         if (condition.isEmpty()) {
             condition = functionOf(line).flatMap(function -> conditions.before(function, line.number()));
         }
@@ -126,14 +134,14 @@ final class GapFinder {
      * Returns the condition that this line is part of, if the line may have been skipped by short-circuit evaluation
      * after a test of an unset knob.
      */
-    private Optional<Condition> shortCircuit(ChangedLine line) {
-        // A knob's state is the names through which code can test it, such as its variable.
+    private Optional<Condition> shortCircuitByKnob(ChangedLine line) {
         Set<String> knobVariables = new HashSet<>();
         unsetKnobs.forEach(knob -> knobVariables.addAll(knob.state()));
         if (knobVariables.isEmpty()) {
             return Optional.empty();
         }
-        return functionOf(line).flatMap(function -> conditions.shortCircuit(function, line.number(), knobVariables));
+        ShortCircuits shortCircuits = new ShortCircuits(tree, executedSource);
+        return functionOf(line).flatMap(function -> shortCircuits.shortCircuit(function, line.number(), knobVariables));
     }
 
     private Optional<SourceFunction> functionOf(ChangedLine line) {

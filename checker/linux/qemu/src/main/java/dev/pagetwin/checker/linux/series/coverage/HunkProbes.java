@@ -7,11 +7,11 @@ import java.util.List;
 /**
  * The lines of one hunk that count for coverage, each with the instructions that would show that it ran.
  *
- * @param deletion whether the hunk only deletes code. Its only site is then the remaining code next to the deletion.
+ * @param deletion whether the hunk only deletes code. Its only line is then the remaining code next to the deletion.
  */
 record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<Site> sites, boolean deletion) {
     /**
-     * A changed line and its {@link Probe}.
+     * A changed line that counts for coverage, and its {@link Probe}.
      *
      * @param folded whether the compiler made no instruction for the line. The probe is then nearby code, such as the
      *     line's condition, and shows only that the line may have run.
@@ -43,5 +43,14 @@ record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<Site> sites, bo
     /** The probe that runs if any line of the hunk does. */
     Probe anyLine() {
         return Probe.any(sites.stream().map(Site::probe));
+    }
+
+    /** Returns the probe that a changed line has in these hunks. */
+    static Probe probeOfLine(List<HunkProbes> hunks, ChangedLine line) {
+        return Probe.any(hunks.stream()
+                .filter(hunk -> hunk.path().equals(line.path()))
+                .flatMap(hunk -> hunk.sites().stream())
+                .filter(site -> site.line() == line.number())
+                .map(Site::probe));
     }
 }

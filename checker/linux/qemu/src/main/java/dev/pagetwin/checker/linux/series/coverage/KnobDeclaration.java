@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The macro, call or table entry that declares a <em>knob</em>: a file of sysfs, procfs or the like, or a kernel
- * parameter. A <em>word</em> is a token of C, and a {@link Unit} is one statement or definition. A declaration is
+ * parameter. A declaration is
  * recognised by its first three tokens, in one of two forms:
  *
  * <ul>

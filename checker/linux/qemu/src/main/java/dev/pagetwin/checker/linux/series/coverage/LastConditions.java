@@ -1,13 +1,9 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import dev.pagetwin.checker.linux.common.csyntax.Lexer;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
-import dev.pagetwin.checker.linux.common.csyntax.Token;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.common.csyntax.Unit.Kind;
-import java.util.BitSet;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,9 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Explains why a line never ran, by finding the last condition that did run on the way to it. The report shows that
@@ -32,10 +26,8 @@ import java.util.stream.Stream;
  *   <li>Otherwise it repeats the search at each call of the function.
  * </ol>
  *
- * <p>A unit's {@code first()} and {@code last()} are line numbers, and its depth is the number of blocks around it. A
- * {@code CONTROL} unit is the head of a branch or loop, such as {@code if (x)} or {@code else}. A unit's
- * {@code words()} are its tokens, and its {@code names()} are the identifiers among them. The line table maps source
- * lines to instructions.
+ * <p>A unit's depth is the number of blocks around it. A {@code CONTROL} unit is the head of a branch or loop, such as
+ * {@code if (x)} or {@code else}.
  */
 final class LastConditions {
     /** The most files that are searched for the callers of one function. */
@@ -44,23 +36,15 @@ final class LastConditions {
     private static final int MAX_CALL_DEPTH = 6;
 
     private final PatchedTree tree;
-    private final LineTable table;
-    /** The instructions that ran, numbered as in the {@link LineTable}. */
-    private final BitSet executed;
-    /** The cached results of {@link #beforeCalls}, by {@code PATH:FUNCTION}. */
+    private final ExecutedSource executed;
+    /** The cached results of {@link #lastConditionBeforeCalls}, by {@code PATH:FUNCTION}. */
     private final Map<String, Optional<Condition>> conditionByCallee = new HashMap<>();
-    /** The number of calls of {@link #beforeCalls} that are in progress. */
+    /** The number of calls of {@link #lastConditionBeforeCalls} that are in progress. */
     private int callDepth;
 
-    LastConditions(PatchedTree tree, LineTable table, BitSet executed) {
+    LastConditions(PatchedTree tree, ExecutedSource executed) {
         this.tree = tree;
-        this.table = table;
         this.executed = executed;
-    }
-
-    /** Whether any instruction of a function ran. */
-    boolean entered(SourceFunction function) {
-        return ran(function.path(), function.first(), function.last());
     }
 
     /** Returns the last condition that ran on the way to a line that did not run. Empty if no condition is found. */
@@ -71,75 +55,7 @@ final class LastConditions {
                 .filter(i -> units.get(i).last() >= line && !units.get(i).is(Kind.CLOSE))
                 .findFirst()
                 .orElse(units.size() - 1);
-        return entered(function) ? searchBackwards(function, index, new HashSet<>()) : beforeCalls(function);
-    }
-
-    /**
-     * Finds out whether a line may have been skipped by short-circuit evaluation. In {@code if (enabled && f())}, the
-     * line table cannot show whether {@code f()} ran, because both operands belong to one statement.
-     *
-     * @param names the variables and functions of interest, such as {@code enabled}
-     * @return the statement that covers this line, if the statement ran and one of the names may have made it skip the
-     *     operands on this line; otherwise empty
-     */
-    Optional<Condition> shortCircuit(SourceFunction function, int line, Set<String> names) {
-        List<Unit> units = function.units();
-        // The first unit is the signature, and the last is the closing brace.
-        for (int i = 1; i + 1 < units.size(); i++) {
-            Unit unit = units.get(i);
-            boolean reached = unit.overlaps(line, line) && mayHaveRun(function, unit);
-            if (reached && firstSkippableLine(function, unit, names) <= line && !allOperandsRan(function, i)) {
-                return Optional.of(toCondition(function, unit));
-            }
-        }
-        return Optional.empty();
-    }
-
-    /**
-     * Whether a unit ran. A condition that begins with an inlined call may have no instruction of its own, and is
-     * assumed to have run if its function was entered.
-     */
-    private boolean mayHaveRun(SourceFunction function, Unit unit) {
-        Set<Integer> instructions = table.instructions(function.path(), unit.first(), unit.last());
-        return instructions.isEmpty()
-                ? entered(function)
-                : instructions.stream().anyMatch(executed::get);
-    }
-
-    /**
-     * Returns the first line of a unit whose operands one of the names can cause to be skipped. Returns {@link
-     * Integer#MAX_VALUE} if there is no such line.
-     *
-     * <p>For the name {@code enabled} and the unit {@code if (enabled && f())}, this is the line of {@code f}.
-     */
-    private int firstSkippableLine(SourceFunction function, Unit unit, Set<String> names) {
-        if (Collections.disjoint(names, unit.names())) {
-            return Integer.MAX_VALUE;
-        }
-        // Among the tokens on the lines of the unit, go to the first of the names, then to the next &&, || or ?, and
-        // take the token after that operator. A set of names writes a field of a struct with a leading dot.
-        return tree.file(function.path()).tokens().stream()
-                .filter(token -> unit.overlaps(token.line(), token.line()))
-                .dropWhile(token -> !names.contains(token.text()) && !names.contains("." + token.text()))
-                .dropWhile(token -> !token.text().matches("&&|\\|\\||\\?"))
-                .skip(1)
-                .mapToInt(Token::line)
-                .findFirst()
-                .orElse(Integer.MAX_VALUE);
-    }
-
-    /**
-     * Whether every operand of the condition at an index is known to have been evaluated. That is so if the condition
-     * has no {@code ||} or {@code ?}, and its body ran.
-     */
-    private boolean allOperandsRan(SourceFunction function, int index) {
-        Unit control = function.units().get(index);
-        if (!control.is(Kind.CONTROL) || !Collections.disjoint(control.words(), List.of("||", "?"))) {
-            return false;
-        }
-        Stream<Unit> body = function.units().stream().skip(index + 1).takeWhile(unit -> unit.depth() > control.depth());
-        // A statement on the same line as the condition proves nothing, since the two share that line's instructions.
-        return body.anyMatch(unit -> unit.first() > control.last() && ran(function.path(), unit.first(), unit.last()));
+        return executed.entered(function) ? searchBackwards(function, index, new HashSet<>()) : lastConditionBeforeCalls(function);
     }
 
     /**
@@ -164,28 +80,28 @@ final class LastConditions {
                 inEarlierBranch = true;
             } else if (unit.is(Kind.LABEL) && !inEarlierBranch && followedLabels.add(firstWord)) {
                 // A goto may lead here, so the condition that guards that goto is a candidate.
-                Optional<Condition> jump = beforeJumps(function, firstWord, followedLabels);
-                if (jump.isPresent()) {
-                    return jump;
+                Optional<Condition> guardOfGoto = lastConditionBeforeGotos(function, firstWord, followedLabels);
+                if (guardOfGoto.isPresent()) {
+                    return guardOfGoto;
                 }
             } else if (unit.is(Kind.CONTROL) && i < index) {
                 // This is the head of a branch or loop, other than the unit at which the walk began.
-                boolean encloses = unit.depth() < depth;
+                boolean enclosesStart = unit.depth() < depth;
                 if (firstWord.equals("else")) {
-                    // An "else" tests nothing, so the walk goes on to its "if". If the unit is inside this "else", the
-                    // depth is set to that of the "else" body. The "if" is then one level less deep, and encloses.
-                    if (encloses) {
+                    // An "else" tests nothing, so the walk goes on to its "if". If the walk began inside this "else",
+                    // that "if" must count as enclosing too, so the walk stays at the depth of the "else" body.
+                    if (enclosesStart) {
                         inEarlierBranch = true;
                         depth = unit.depth() + 1;
                     }
                     continue;
                 }
-                boolean canBypass = encloses || (!inEarlierBranch && jumpsAway(units, i, depth));
+                boolean canBypass = enclosesStart || (!inEarlierBranch && jumpsAway(units, i, depth));
                 // The body of a "do" loop always runs.
-                if (canBypass && !firstWord.equals("do") && ran(function.path(), unit.first(), unit.last())) {
-                    return Optional.of(toCondition(function, unit));
+                if (canBypass && !firstWord.equals("do") && executed.ran(function.path(), unit.first(), unit.last())) {
+                    return Optional.of(Condition.of(tree, function, unit));
                 }
-                if (encloses) {
+                if (enclosesStart) {
                     // The walk has reached the head of the "if" or "switch", and so has left its branches.
                     inEarlierBranch = false;
                 }
@@ -196,7 +112,7 @@ final class LastConditions {
     }
 
     /** Searches back from each {@code goto} to a label, and returns the first condition that is found. */
-    private Optional<Condition> beforeJumps(SourceFunction function, String label, Set<String> followedLabels) {
+    private Optional<Condition> lastConditionBeforeGotos(SourceFunction function, String label, Set<String> followedLabels) {
         List<Unit> units = function.units();
         for (int i = 0; i < units.size(); i++) {
             if (units.get(i).words().equals(List.of("goto", label, ";"))) {
@@ -210,23 +126,23 @@ final class LastConditions {
     }
 
     /**
-     * Whether a branch has a jump that skips the code after the branch, as in {@code if (err) return;}. {@code control}
-     * is the index of the branch's head, and {@code depth} is the depth of that later code.
+     * Whether the branch whose head is at {@code headIndex} has a jump that skips the code after the branch, as in
+     * {@code if (err) return;}.
      *
      * <p>If the branch is at the same depth as the later code, any jump counts. If the branch is deeper, a {@code
      * break} or {@code continue} may only leave an inner loop, so only {@code return} and {@code goto} count.
      */
-    private static boolean jumpsAway(List<Unit> units, int control, int depth) {
-        int branchDepth = units.get(control).depth();
+    private static boolean jumpsAway(List<Unit> units, int headIndex, int laterCodeDepth) {
+        int branchDepth = units.get(headIndex).depth();
         // Look at the branch's body, and there only at the jumps that no further branch encloses.
-        return units.subList(control + 1, units.size()).stream()
+        return units.subList(headIndex + 1, units.size()).stream()
                 .takeWhile(unit -> unit.depth() > branchDepth)
                 .filter(unit -> unit.depth() == branchDepth + 1 && unit.jumps())
-                .anyMatch(jump -> branchDepth == depth || jump.words().get(0).matches("return|goto"));
+                .anyMatch(jump -> branchDepth == laterCodeDepth || jump.words().get(0).matches("return|goto"));
     }
 
     /** The last condition that ran on the way to a call of a function that was never entered. */
-    private Optional<Condition> beforeCalls(SourceFunction callee) {
+    private Optional<Condition> lastConditionBeforeCalls(SourceFunction callee) {
         String key = callee.path() + ":" + callee.name();
         if (conditionByCallee.containsKey(key) || callDepth == MAX_CALL_DEPTH) {
             return conditionByCallee.getOrDefault(key, Optional.empty());
@@ -240,7 +156,7 @@ final class LastConditions {
         return found;
     }
 
-    /** Does the search of {@link #beforeCalls}, without its cache. */
+    /** Does the search of {@link #lastConditionBeforeCalls}, without its cache. */
     private Optional<Condition> searchCallers(SourceFunction callee) {
         for (SourceFunction caller : callersOf(callee)) {
             for (Unit call : caller.body()) {
@@ -249,8 +165,8 @@ final class LastConditions {
                 }
                 // If the call is in a condition that ran, an earlier operand of that condition must have skipped the
                 // call.
-                if (call.is(Kind.CONTROL) && ran(caller.path(), call.first(), call.last())) {
-                    return Optional.of(toCondition(caller, call));
+                if (call.is(Kind.CONTROL) && executed.ran(caller.path(), call.first(), call.last())) {
+                    return Optional.of(Condition.of(tree, caller, call));
                 }
                 Optional<Condition> earlier = before(caller, call.first());
                 if (earlier.isPresent()) {
@@ -273,40 +189,7 @@ final class LastConditions {
                 .flatMap(file -> file.functions().stream())
                 .filter(caller -> caller.mentions(callee.name()))
                 // False sorts before true, so the callers that were entered come first.
-                .sorted(Comparator.comparing((SourceFunction caller) -> !entered(caller)))
+                .sorted(Comparator.comparing((SourceFunction caller) -> !executed.entered(caller)))
                 .toList();
-    }
-
-    /**
-     * Describes a unit as a {@link Condition}. If it tests a variable that the function has assigned earlier, the names
-     * in that assignment count as tested too. For example, after {@code on = enabled;} the test {@code if (on)} also
-     * tests {@code enabled}.
-     */
-    private Condition toCondition(SourceFunction function, Unit control) {
-        Set<String> names = new HashSet<>(control.names());
-        for (Unit unit : function.body()) {
-            int equalsSign = unit.words().indexOf("=");
-            boolean isEarlierAssignment = equalsSign > 0 && unit.last() < control.first();
-            if (isEarlierAssignment && control.names().contains(unit.words().get(equalsSign - 1))) {
-                names.addAll(unit.names());
-            }
-        }
-        return new Condition(function.path(), control.first(), textOf(function.path(), control), names);
-    }
-
-    /** Returns the source text of a condition, joined into one line, without comments and outer braces. */
-    private String textOf(String path, Unit control) {
-        String joinedLines = Lexer.blank(tree.text(path), Lexer.Kind.COMMENT)
-                .lines()
-                .skip(control.first() - 1)
-                .limit(control.last() - control.first() + 1)
-                .collect(Collectors.joining(" "));
-        String withoutOuterBraces = joinedLines.replaceAll("^[\\s}]+|[\\s{]+$", "");
-        return withoutOuterBraces.replaceAll("\\s+", " ");
-    }
-
-    /** Whether any instruction of the lines {@code first} to {@code last} ran. */
-    private boolean ran(String path, int first, int last) {
-        return table.instructions(path, first, last).stream().anyMatch(executed::get);
     }
 }

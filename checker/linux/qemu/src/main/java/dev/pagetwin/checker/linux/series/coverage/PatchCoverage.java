@@ -6,35 +6,28 @@ import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.series.coverage.HunkProbes.Site;
+import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Measures which changed lines of a patch series ran in the patched kernel.
+ * Measures which changed lines of a patch series ran in the patched kernel. A check uses it in three steps:
  *
  * <ol>
  *   <li>{@link #of} gives each changed line a {@link Probe}: the instructions whose execution shows that the line ran.
- *       A line with its probe is a {@link Site}.
  *   <li>The search for tests aims at those instructions; see {@link #changedCode}.
  *   <li>{@link #measure} takes the instructions that ran, and reports the status of each line. It also explains the
- *       lines that did not run, and exempts those that the guest can never reach.
+ *       lines that did not run, and exempts those that no test can reach.
  * </ol>
  *
- * <p>Sets of instructions are bit sets, numbered as in the {@link LineTable}. A {@link Knob} is a run-time setting that
- * the series adds, such as a sysctl. The <em>guest</em> is the virtual machine in which the tests run. An
- * <em>exempt</em> line is reported with the reason why it cannot run, and does not count as untested.
- *
- * <p>A hunk is {@code inSource()} if it is in a C or assembly file, and not in a build file. It {@code addsSource()} if
- * it also does more than delete code. {@code tree.file(path)} is a file after the series, and {@code tree.before(path)}
- * is the same file before it.
+ * <p>Sets of instructions are bit sets, numbered as in the {@link LineTable}.
  */
 public final class PatchCoverage {
     /** The paths of documentation, user-space tools and hidden files. */
@@ -48,8 +41,9 @@ public final class PatchCoverage {
 
     private final PatchedTree tree;
     private final LineTable table;
+    private final CompiledCode compiledCode;
     private final Probes probes;
-    /** The run-time settings that the series adds. */
+    /** The run-time settings that the series adds, such as sysctls. */
     private final List<Knob> knobs;
     /**
      * The names of the settings that the test run makes: the sysfs files and the like that it writes, and its kernel
@@ -60,12 +54,13 @@ public final class PatchCoverage {
     private boolean changesCode;
 
     private PatchCoverage(PatchedTree tree, LineTable table, Series series, List<String> settings) {
-        Probes probes = new Probes(table, tree);
+        CompiledCode compiledCode = new CompiledCode(table, tree);
         this.tree = tree;
         this.table = table;
-        this.probes = probes;
+        this.compiledCode = compiledCode;
+        this.probes = new Probes(compiledCode, tree);
         this.settings = List.copyOf(settings);
-        this.knobs = Knobs.addedBy(series, tree, probes::isCompiled);
+        this.knobs = Knobs.addedBy(series, tree, compiledCode::isCompiled);
     }
 
     /**
@@ -82,22 +77,6 @@ public final class PatchCoverage {
         return coverage;
     }
 
-    /**
-     * Returns the names of the functions that have a changed line. They come from the source, so they include functions
-     * that the compiler has inlined.
-     */
-    public Set<String> changedFunctions() {
-        Set<String> names = new TreeSet<>();
-        for (HunkProbes hunk : hunks) {
-            if (hunk.inSource()) {
-                for (HunkProbes.Site site : hunk.sites()) {
-                    tree.functionAt(hunk.path(), site.line()).ifPresent(function -> names.add(function.name()));
-                }
-            }
-        }
-        return names;
-    }
-
     /** Adds the hunks of one changed file, with their probes. */
     private void addHunks(Series.FileChange change) {
         boolean isReadByBuild = tree.inputs().contains(change.path());
@@ -109,7 +88,7 @@ public final class PatchCoverage {
             changesCode |= source.changesCode();
             hunks.addAll(source.hunks());
         } else {
-            BuildFileHunks buildFile = new BuildFileHunks(change, probes);
+            BuildFileHunks buildFile = new BuildFileHunks(change, compiledCode);
             changesCode |= buildFile.changesCode();
             hunks.addAll(buildFile.hunks());
         }
@@ -120,9 +99,20 @@ public final class PatchCoverage {
         return changesCode;
     }
 
-    /** The new knobs that the run does not set. */
-    private List<Knob> unsetKnobs() {
-        return knobs.stream().filter(knob -> !knob.isAmong(settings)).toList();
+    /**
+     * Returns the names of the functions that have a changed line. They come from the source, so they include functions
+     * that the compiler has inlined.
+     */
+    public Set<String> changedFunctions() {
+        Set<String> names = new TreeSet<>();
+        for (HunkProbes hunk : hunks) {
+            if (hunk.inSource()) {
+                for (HunkProbes.Site probed : hunk.sites()) {
+                    tree.functionAt(hunk.path(), probed.line()).ifPresent(function -> names.add(function.name()));
+                }
+            }
+        }
+        return names;
     }
 
     /**
@@ -130,28 +120,7 @@ public final class PatchCoverage {
      * the advice names the first of these lines, and the config option that selects the layout.
      */
     public List<String> layouts() {
-        List<String> notes = new ArrayList<>();
-        for (PageTableLayout layout : PageTableLayout.values()) {
-            for (HunkProbes hunk : hunks) {
-                boolean hasChangedCode = hunk.inSource() && !hunk.sites().isEmpty();
-                if (hasChangedCode && layout.mattersTo(wordsOfHunk(hunk.path(), hunk.hunk()), tree.options())) {
-                    SourceLine firstChangedLine =
-                            new SourceLine(hunk.path(), hunk.sites().get(0).line());
-                    notes.add(firstChangedLine + " " + layout.advice());
-                    // One note for each layout is enough.
-                    break;
-                }
-            }
-        }
-        return notes;
-    }
-
-    /** Returns the tokens of a hunk's new and old lines, and the name of the function that the hunk is in. */
-    private List<String> wordsOfHunk(String path, Series.Hunk hunk) {
-        List<String> words = new ArrayList<>(tree.file(path).words(hunk.newFirst(), hunk.newLast()));
-        words.addAll(tree.before(path).words(hunk.oldFirst(), hunk.oldLast()));
-        tree.functionAt(path, hunk.newFirst()).ifPresent(function -> words.add(function.name()));
-        return words;
+        return new LayoutAdvice(tree, hunks).notes();
     }
 
     /**
@@ -188,8 +157,7 @@ public final class PatchCoverage {
         BitSet added = new BitSet();
         for (HunkProbes hunk : hunks) {
             if (hunk.addsSource()) {
-                Probe probeOfAllLines = hunk.anyLine();
-                probeOfAllLines.addTo(added);
+                hunk.anyLine().addTo(added);
             }
         }
         return added;
@@ -204,7 +172,7 @@ public final class PatchCoverage {
         ChangedConditions conditions = new ChangedConditions(tree, table);
         for (HunkProbes hunk : hunks) {
             if (hunk.addsSource()) {
-                hunk.sites().forEach(site -> conditions.add(hunk.path(), site.line()));
+                hunk.sites().forEach(probed -> conditions.add(hunk.path(), probed.line()));
             }
         }
         return conditions.branches(stacks);
@@ -218,7 +186,7 @@ public final class PatchCoverage {
         List<HunkCoverage> measured = new ArrayList<>();
         for (HunkProbes hunk : hunks) {
             List<ChangedLine> lines = hunk.sites().stream()
-                    .map(site -> measureLine(hunk.path(), site, executed))
+                    .map(probed -> measureLine(hunk.path(), probed, executed))
                     .toList();
             measured.add(new HunkCoverage(hunk.file(), hunk.hunk(), lines, hunk.deletion()));
         }
@@ -226,27 +194,24 @@ public final class PatchCoverage {
     }
 
     /** Returns the status of one changed line, given the instructions that ran. */
-    private ChangedLine measureLine(String path, Site site, BitSet executed) {
+    private ChangedLine measureLine(String path, Site probed, BitSet executed) {
         String function =
-                tree.functionAt(path, site.line()).map(SourceFunction::name).orElse("");
-        // A line is "folded" if the compiler has merged it into other code. Its probe is then nearby code, which shows
-        // only that the line may have run.
-        Status ifReached = site.folded() ? Status.FOLDED : Status.RAN;
-        ChangedLine line = new ChangedLine(path, site.line(), function, ifReached, Reason.NONE, /* deleted= */ false);
-        boolean hasInstructions = site.probe().built();
-        if (!hasInstructions) {
-            return line.notRun(whyAbsent(path, site));
+                tree.functionAt(path, probed.line()).map(SourceFunction::name).orElse("");
+        // The probe of a folded line is nearby code, which shows only that the line may have run.
+        Status ifReached = probed.folded() ? Status.FOLDED : Status.RAN;
+        ChangedLine line = new ChangedLine(path, probed.line(), function, ifReached, Reason.NONE, /* deleted= */ false);
+        if (!probed.probe().built()) {
+            return line.notRun(whyNotInKernel(path, probed));
         }
-        // Reason.NONE means that the line could have run: nothing excuses it.
-        return site.probe().ran(executed) ? line : line.notRun(Reason.NONE);
+        return probed.probe().ran(executed) ? line : line.neverRan();
     }
 
     /** Returns why a line has no instructions in this kernel. */
-    private static Reason whyAbsent(String path, Site site) {
+    private static Reason whyNotInKernel(String path, Site probed) {
         if (OTHER_ARCHITECTURE.matcher(path).matches()) {
             return Reason.of(Reason.Kind.ARCHITECTURE, List.of());
         }
-        return site.probe().missing();
+        return probed.probe().missing();
     }
 
     /**
@@ -255,16 +220,21 @@ public final class PatchCoverage {
      */
     public CoverageReport measure(BitSet executed) {
         GapFinder gapFinder = new GapFinder(tree, table, executed, unsetKnobs());
-        Reachability reachability = new Reachability(tree, table, probes, executed, this::isUsedByRun);
+        Reachability reachability = new Reachability(tree, table, compiledCode, executed, this::isUsedByRun);
+        Exemptions exemptions = new Exemptions(tree, hunks, reachability);
         List<HunkCoverage> measured = new ArrayList<>();
         for (HunkCoverage hunk : lines(executed).hunks()) {
             // In "knob && f()", f() shares the instructions of the condition, and so seems to have run even if the knob
             // is off. Lines behind an unset knob are therefore marked as not run.
-            HunkCoverage corrected = hunk.map(line -> gapFinder.isBehindKnob(line) ? line.notRun(Reason.NONE) : line);
-            // Then exempt the lines that cannot run.
-            measured.add(corrected.map(line -> exemptIfUnreachable(line, reachability)));
+            HunkCoverage corrected = hunk.map(line -> gapFinder.isBehindKnob(line) ? line.neverRan() : line);
+            measured.add(corrected.map(exemptions::exemptIfUnreachable));
         }
         return new CoverageReport(measured, gapFinder.gaps(measured), knobs);
+    }
+
+    /** The new knobs that the run does not set. */
+    private List<Knob> unsetKnobs() {
+        return knobs.stream().filter(knob -> !knob.isAmong(settings)).toList();
     }
 
     /**
@@ -272,55 +242,10 @@ public final class PatchCoverage {
      * setting is exempt. A writable knob that the series adds always counts as used: the user could set it, so its code
      * must be tested.
      */
-    private boolean isUsedByRun(KnobDeclaration file) {
+    private boolean isUsedByRun(KnobDeclaration setting) {
         List<String> writableKnobs =
                 knobs.stream().filter(Knob::writable).map(Knob::name).toList();
-        return Knob.isAmong(file.name(), settings) || Knob.isAmong(file.name(), writableKnobs);
-    }
-
-    /** Returns the line with the reason why the guest cannot reach it, or unchanged if there is no such reason. */
-    private ChangedLine exemptIfUnreachable(ChangedLine line, Reachability reachability) {
-        Optional<Reason> reason = whyUnreachable(line, reachability);
-        return reason.isPresent() ? line.notRun(reason.get()) : line;
-    }
-
-    /** Returns why a line that did not run is exempt: the guest cannot reach it. Empty if it is not exempt. */
-    private Optional<Reason> whyUnreachable(ChangedLine line, Reachability reachability) {
-        // The candidates are the lines that never ran, and the lines for which the compiler has left no instruction.
-        boolean mayBeExempt = line.status() == Status.NEVER_RAN || line.reason().kind() == Reason.Kind.OPTIMISED;
-        if (!mayBeExempt) {
-            return Optional.empty();
-        }
-        SourceFunction function = tree.functionAt(line.path(), line.number()).orElse(null);
-        if (function == null) {
-            // The line is in a macro or a table, so the code that uses it decides.
-            return reachability.whyUnreachable(probeOf(line).instructions());
-        }
-        Optional<Reason> reason = reachability.whyUnreachable(function);
-        // A function without a caller is normally exempt, but not if the series itself has added it as dead code.
-        boolean uncalled = reason.isPresent() && reason.get().kind() == Reason.Kind.NO_CALLER;
-        return uncalled && isNewAndUnused(function) ? Optional.empty() : reason;
-    }
-
-    /** Whether the series adds a function and never uses it, not even under an {@code #ifdef}. */
-    private boolean isNewAndUnused(SourceFunction function) {
-        // An __exit function never runs in a built-in driver, so it is no mistake that nothing calls it.
-        if (function.signature().words().contains("__exit")) {
-            return false;
-        }
-        String name = function.name();
-        List<String> paths = hunks.stream()
-                .filter(HunkProbes::inSource)
-                .map(HunkProbes::path)
-                .distinct()
-                .toList();
-        for (String path : paths) {
-            boolean existedBefore = tree.before(path).words().contains(name);
-            if (existedBefore || tree.file(path).units().stream().anyMatch(unit -> Reachability.uses(unit, name))) {
-                return false;
-            }
-        }
-        return true;
+        return Knob.isAmong(setting.name(), settings) || Knob.isAmong(setting.name(), writableKnobs);
     }
 
     /**
@@ -338,16 +263,7 @@ public final class PatchCoverage {
     /** The instructions that would show that these lines ran. */
     BitSet instructions(List<ChangedLine> lines) {
         BitSet instructions = new BitSet();
-        lines.forEach(line -> probeOf(line).addTo(instructions));
+        lines.forEach(line -> HunkProbes.probeOfLine(hunks, line).addTo(instructions));
         return instructions;
-    }
-
-    /** Returns the probe that {@link #of} gave a changed line. */
-    private Probe probeOf(ChangedLine line) {
-        return Probe.any(hunks.stream()
-                .filter(hunk -> hunk.path().equals(line.path()))
-                .flatMap(hunk -> hunk.sites().stream())
-                .filter(site -> site.line() == line.number())
-                .map(Site::probe));
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
+import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;

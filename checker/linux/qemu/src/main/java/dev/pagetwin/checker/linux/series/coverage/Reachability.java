@@ -3,6 +3,9 @@ package dev.pagetwin.checker.linux.series.coverage;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
+import dev.pagetwin.checker.linux.series.coverage.binary.References;
+import dev.pagetwin.checker.linux.series.coverage.binary.SourceLine;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -29,9 +32,6 @@ import java.util.function.Predicate;
  *
  * <p>In any doubt the code counts as reachable. For example, a function in a table of operations is reachable as soon
  * as reachable code names the table.
- *
- * <p>A {@link Unit} is one statement, declaration or directive of the source. A {@link KnobDeclaration} is the source
- * that declares a file in sysfs, procfs or the like, or a kernel parameter.
  */
 final class Reachability {
     /** A name that occurs in this many files is assumed to be in use, without further search. */
@@ -39,29 +39,29 @@ final class Reachability {
 
     private final PatchedTree tree;
     private final LineTable table;
-    private final Probes probes;
+    private final CompiledCode compiledCode;
     /** The instructions that have run, numbered as in the {@link LineTable}. */
     private final BitSet executed;
     /** Tells whether the settings of the test run use a file or a kernel parameter. */
     private final Predicate<KnobDeclaration> isUsedByRun;
     /** The cached answers for functions, by their first lines. */
-    private final Map<SourceLine, Optional<Reason>> byFunction = new HashMap<>();
+    private final Map<SourceLine, Optional<Reason>> reasonByFunction = new HashMap<>();
     /** The cached answers for sets of instructions. */
-    private final Map<Set<Integer>, Optional<Reason>> byInstructions = new HashMap<>();
+    private final Map<Set<Integer>, Optional<Reason>> reasonByInstructions = new HashMap<>();
 
     /** Prepares searches for a run in which the instructions {@code executed} ran. */
     Reachability(
-            PatchedTree tree, LineTable table, Probes probes, BitSet executed, Predicate<KnobDeclaration> isUsedByRun) {
+            PatchedTree tree, LineTable table, CompiledCode compiledCode, BitSet executed, Predicate<KnobDeclaration> isUsedByRun) {
         this.tree = tree;
         this.table = table;
-        this.probes = probes;
+        this.compiledCode = compiledCode;
         this.executed = executed;
         this.isUsedByRun = isUsedByRun;
     }
 
     /** Returns why no copy of a function can run, including its inlined copies. Empty if the function may run. */
     Optional<Reason> whyUnreachable(SourceFunction function) {
-        return byFunction.computeIfAbsent(new SourceLine(function.path(), function.first()), start -> {
+        return reasonByFunction.computeIfAbsent(new SourceLine(function.path(), function.first()), start -> {
             CallerSearch search = new CallerSearch();
             return search.canRunFunction(function) ? Optional.<Reason>empty() : search.reasonFromDeadEnds();
         });
@@ -69,7 +69,7 @@ final class Reachability {
 
     /** Returns why none of these instructions can run. Empty if at least one may run. */
     Optional<Reason> whyUnreachable(Set<Integer> instructions) {
-        return byInstructions.computeIfAbsent(instructions, code -> {
+        return reasonByInstructions.computeIfAbsent(instructions, code -> {
             CallerSearch search = new CallerSearch();
             return search.canRunInstructions(code) ? Optional.<Reason>empty() : search.reasonFromDeadEnds();
         });
@@ -85,7 +85,7 @@ final class Reachability {
         /** The names that the search has followed through the source, each as {@code PATH:NAME}. */
         private final Set<String> seenNames = new HashSet<>();
         /** The dead ends at functions that nothing refers to. */
-        private final List<String> uncalled = new ArrayList<>();
+        private final List<String> uncalledFunctions = new ArrayList<>();
         /** The dead ends at system calls and files. The list is used only if the guest uses none of them. */
         private final List<String> unusedInterfaces = new ArrayList<>();
 
@@ -94,7 +94,7 @@ final class Reachability {
             if (!unusedInterfaces.isEmpty()) {
                 return Optional.of(Reason.of(Reason.Kind.UNUSED_INTERFACE, unusedInterfaces));
             }
-            return uncalled.isEmpty() ? Optional.empty() : Optional.of(Reason.of(Reason.Kind.NO_CALLER, uncalled));
+            return uncalledFunctions.isEmpty() ? Optional.empty() : Optional.of(Reason.of(Reason.Kind.NO_CALLER, uncalledFunctions));
         }
 
         /**
@@ -104,7 +104,7 @@ final class Reachability {
         boolean canRunFunction(SourceFunction function) {
             Set<Integer> code = table.instructions(function);
             return code.isEmpty()
-                    ? canRunUseOf(
+                    ? canReachUseOf(
                             function.name(), tree.file(function.path()), function.local(), /* expectsUse= */ false)
                     : canRunInstructions(code);
         }
@@ -119,7 +119,6 @@ final class Reachability {
             }
             List<References.Node> queue = new ArrayList<>();
             for (int instruction : instructions) {
-                // Find the function of the binary that contains the instruction.
                 References.Node function = tree.references().at(instruction).orElse(null);
                 if (function == null) {
                     // The instruction is in no known function, so nothing can be proved.
@@ -164,12 +163,18 @@ final class Reachability {
             // The function can only be called directly, and its callers are in the queue already.
             if (!node.addressTaken) {
                 if (node.callers.isEmpty()) {
-                    uncalled.add(node.name + "()");
+                    uncalledFunctions.add(node.name + "()");
                 }
                 return false;
             }
-            // The address is taken, so the source must show who gets the pointer. Find the definition among the files
-            // that the build has read. Without a definition, the function counts as reachable.
+            return canBeCalledThroughPointer(node, paths);
+        }
+
+        /**
+         * Whether the guest may call a function whose address is taken. The source must show who gets the pointer. If
+         * the function's definition is not found in {@code paths}, the function counts as reachable.
+         */
+        private boolean canBeCalledThroughPointer(References.Node node, Set<String> paths) {
             SourceFunction definition = paths.stream()
                     .filter(tree.inputs()::contains)
                     .flatMap(path -> tree.file(path).functions().stream())
@@ -179,45 +184,50 @@ final class Reachability {
             if (definition == null) {
                 return true;
             }
-            return canRunUseOf(node.name, tree.file(definition.path()), definition.local(), /* expectsUse= */ true);
+            return canReachUseOf(node.name, tree.file(definition.path()), definition.local(), /* expectsUse= */ true);
         }
 
         /**
          * Whether the guest may reach a place in the source that names a function, a table or a macro.
          *
-         * @param home the file that defines the name
-         * @param local whether the name is static, so that only {@code home} can use it
+         * @param definingFile the file that defines the name
+         * @param isStatic whether the name is static, so that only {@code definingFile} can use it
          * @param expectsUse whether the name should have a use, for example because the binary takes its address. If
          *     the source shows no use, a macro may have built the name with {@code ##}. The result is then true.
          */
-        private boolean canRunUseOf(String name, SourceFile home, boolean local, boolean expectsUse) {
+        private boolean canReachUseOf(String name, SourceFile definingFile, boolean isStatic, boolean expectsUse) {
             // A name that the search has followed already can lead to nothing new.
-            if (!seenNames.add(home.path() + ":" + name)) {
+            if (!seenNames.add(definingFile.path() + ":" + name)) {
                 return false;
             }
-            List<SourceFile> files = local ? List.of(home) : tree.mentioning(name, MAX_FILES);
+            List<SourceFile> files = isStatic ? List.of(definingFile) : tree.mentioning(name, MAX_FILES);
             boolean foundUse = false;
             for (SourceFile file : files) {
-                // Find the files of sysfs, procfs and the like that have this name as a handler. That use counts only
-                // if the guest opens the file.
-                List<KnobDeclaration> handled = KnobDeclaration.in(file).stream()
-                        .filter(declaration -> declaration.isNamedFile() && declaration.names(name))
-                        .toList();
-                List<Unit> users = otherUses(file, name, handled);
-                handled.forEach(
-                        declaration -> unusedInterfaces.add(declaration.kind().text() + " " + declaration.name()));
-                if (handled.stream().anyMatch(this::isOpened)
+                List<KnobDeclaration> handledFiles = virtualFilesHandledBy(name, file);
+                List<Unit> users = otherUses(file, name, handledFiles);
+                for (KnobDeclaration declaration : handledFiles) {
+                    unusedInterfaces.add(declaration.kind().text() + " " + declaration.name());
+                }
+                // A handler of a file in sysfs or the like can run only if the guest opens that file.
+                if (handledFiles.stream().anyMatch(this::isOpenedByGuest)
                         || users.stream().anyMatch(unit -> canRunUnit(file, unit))) {
                     return true;
                 }
-                foundUse |= !handled.isEmpty() || !users.isEmpty();
+                foundUse |= !handledFiles.isEmpty() || !users.isEmpty();
             }
             if (!foundUse) {
-                uncalled.add(name + "()");
+                uncalledFunctions.add(name + "()");
             }
             boolean searchWasCutShort = files.size() == MAX_FILES;
             boolean hasHiddenUse = expectsUse && !foundUse;
             return searchWasCutShort || hasHiddenUse;
+        }
+
+        /** Returns the files of sysfs, procfs and the like that a source file declares with this handler. */
+        private List<KnobDeclaration> virtualFilesHandledBy(String handler, SourceFile source) {
+            return KnobDeclaration.in(source).stream()
+                    .filter(declaration -> declaration.isNamedFile() && declaration.names(handler))
+                    .toList();
         }
 
         /**
@@ -227,14 +237,16 @@ final class Reachability {
         private List<Unit> otherUses(SourceFile file, String name, List<KnobDeclaration> declarations) {
             return file.units().stream()
                     .filter(unit -> uses(unit, name))
-                    .filter(unit -> !probes.conditionals(file).excludes(unit.first()))
-                    .filter(unit -> declarations.stream()
-                            .map(KnobDeclaration::line)
-                            .noneMatch(line -> unit.overlaps(line, line)))
+                    .filter(unit -> !compiledCode.isLeftOut(file, unit.first()))
+                    .filter(unit -> !overlapsAny(unit, declarations))
                     .toList();
         }
 
-        private boolean isOpened(KnobDeclaration file) {
+        private boolean overlapsAny(Unit unit, List<KnobDeclaration> declarations) {
+            return declarations.stream().anyMatch(declaration -> unit.overlaps(declaration.line(), declaration.line()));
+        }
+
+        private boolean isOpenedByGuest(KnobDeclaration file) {
             return isUsedByRun.test(file) || ExecutorSource.opens(file.name());
         }
 
@@ -247,9 +259,9 @@ final class Reachability {
             if (function.isPresent()) {
                 return canRunFunction(function.get());
             }
-            boolean local = file.path().endsWith(".c") && user.words().contains("static");
+            boolean isStatic = file.path().endsWith(".c") && user.words().contains("static");
             // A unit that defines no name, such as an initcall, cannot be followed.
-            return user.name().isEmpty() || canRunUseOf(user.name(), file, local, /* expectsUse= */ true);
+            return user.name().isEmpty() || canReachUseOf(user.name(), file, isStatic, /* expectsUse= */ true);
         }
     }
 

@@ -11,25 +11,23 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
  * Decides which lines of a changed C or assembly file count for coverage, and gives each its {@link Probe}: the
- * instructions that show that it ran. A line with its probe is a {@link Site}.
+ * instructions that show that it ran.
  *
  * <ul>
  *   <li>A hunk does not count if it changes only comments, layout or the name of a static function, or if it only adds
  *       braces, labels or variables for another hunk.
  *   <li>In a hunk that adds code, the added lines count.
- *   <li>A hunk that only deletes code has one site, whose probe is the remaining code around the deletion.
+ *   <li>A hunk that only deletes code counts as one line, whose probe is the remaining code around the deletion.
  * </ul>
  *
- * <p>Three probes have no instructions: {@link Probe#NO_CODE} (nothing to run), {@link Probe#OPTIMISED} (the compiler
- * left no instruction) and {@link Probe#FILE} (the file is not built). A <em>word</em> is a token of C, and a {@link
- * Unit} is a statement, a declaration or a directive. A line is
- * <em>folded</em> if the compiler has merged it into nearby code, so that it has no instruction of its own. A probe is
- * {@code built()} if it has instructions. {@code file.on(first, last)} gives the indexes of the units on those lines.
+ * <p>A line is <em>folded</em> if the compiler has merged it into nearby code, so that it has no instruction of its
+ * own.
  */
 final class SourceHunks {
     /**
@@ -37,9 +35,9 @@ final class SourceHunks {
      * its lines out of the kernel. These lines count separately, once for each kind of reason.
      *
      * @param firstLine where the definition begins
-     * @param missing why the line has no instructions, if it has none
+     * @param whyNoInstructions why the line has no instructions, if it has none
      */
-    private record Definition(int firstLine, Reason.Kind missing) {}
+    private record DefinitionKey(int firstLine, Reason.Kind whyNoInstructions) {}
 
     private final Series.FileChange change;
     private final Probes probes;
@@ -71,7 +69,7 @@ final class SourceHunks {
         List<HunkProbes> hunks = new ArrayList<>();
         for (int i = 0; i < change.hunks().size(); i++) {
             Series.Hunk hunk = change.hunks().get(i);
-            boolean counts = hasNewCode && !onlySupportsOtherHunk(hunk) && changesWords(i, renames);
+            boolean counts = hasNewCode && !onlySupportsOtherHunk(hunk) && changesTokens(i, renames);
             hunks.add(counts ? probesOf(hunk) : HunkProbes.withoutCode(change, hunk));
         }
         return hunks;
@@ -83,7 +81,6 @@ final class SourceHunks {
      */
     private Map<String, String> renamedFunctions() {
         // A function counts as renamed if its name has vanished, and a function with a new name has the same body.
-        // a.functionsMissingFrom(b) gives the name and body of each function that a has and b lacks.
         Map<List<String>, String> addedByBody = new HashMap<>();
         after.functionsMissingFrom(before).forEach((name, body) -> addedByBody.put(body, name));
         Map<String, String> renames = new HashMap<>();
@@ -96,7 +93,7 @@ final class SourceHunks {
      * Whether the hunk at an index changes any token, apart from renamed functions. The comparison runs up to the next
      * hunk, since a hunk that opens or closes a comment also changes the meaning of the lines after it.
      */
-    private boolean changesWords(int index, Map<String, String> renames) {
+    private boolean changesTokens(int index, Map<String, String> renames) {
         List<Series.Hunk> hunks = change.hunks();
         boolean isLast = index + 1 == hunks.size();
         int oldLast = isLast ? Integer.MAX_VALUE : hunks.get(index + 1).oldFirst() - 1;
@@ -130,20 +127,20 @@ final class SourceHunks {
         return before.structural(hunk.oldFirst(), hunk.oldLast()) && after.structural(hunk.newFirst(), hunk.newLast());
     }
 
-    /** Returns the sites of a hunk that counts: its added lines, or else the code around what it deletes. */
+    /** Returns the lines to measure for a hunk: its added lines, or else the code around what it deletes. */
     private HunkProbes probesOf(Series.Hunk hunk) {
-        List<Site> sites = addedSites(hunk);
-        if (sites.stream().anyMatch(site -> site.probe().built())) {
+        List<Site> lines = addedLines(hunk);
+        if (lines.stream().anyMatch(probed -> probed.probe().built())) {
             // The hunk has other lines that can be measured. So drop each line that was only reindented and has no
             // instruction: it is not new code, and nothing could show that it ran.
-            sites.removeIf(site -> site.probe().equals(Probe.OPTIMISED) && isOnlyReindented(hunk, site.line()));
+            lines.removeIf(probed -> probed.probe().equals(Probe.OPTIMISED) && isOnlyReindented(hunk, probed.line()));
         }
-        if (!sites.isEmpty()) {
-            return new HunkProbes(change, hunk, sites, /* deletion= */ false);
+        if (!lines.isEmpty()) {
+            return new HunkProbes(change, hunk, lines, /* deletion= */ false);
         }
         // No added line counts, so the hunk is treated as a deletion.
-        Site around = siteFor(hunk.newFirst(), fileIsBuilt ? aroundDeletion(hunk) : Probe.FILE);
-        return HunkProbes.ofDeletion(change, hunk, new Site(deletionLine(hunk), around.probe(), around.folded()));
+        Site surroundingCode = probedLine(hunk.newFirst(), fileIsBuilt ? aroundDeletion(hunk) : Probe.FILE);
+        return HunkProbes.ofDeletion(change, hunk, new Site(deletionLine(hunk), surroundingCode.probe(), surroundingCode.folded()));
     }
 
     /** Whether an added line has the same tokens as a line that the hunk deletes. */
@@ -154,21 +151,21 @@ final class SourceHunks {
     }
 
     /**
-     * Returns the sites of the added lines that count. A definition of several lines counts once. <em>Structural</em>
+     * Returns the added lines that count. A definition of several lines counts once. <em>Structural</em>
      * lines, which have only braces, labels or declarations, would inflate the count. So they count only in a hunk that
      * adds nothing else.
      */
-    private List<Site> addedSites(Series.Hunk hunk) {
-        List<Site> code = new ArrayList<>();
-        List<Site> structure = new ArrayList<>();
-        Set<Definition> definitions = new HashSet<>();
+    private List<Site> addedLines(Series.Hunk hunk) {
+        List<Site> codeLines = new ArrayList<>();
+        List<Site> structuralLines = new ArrayList<>();
+        Set<DefinitionKey> definitions = new HashSet<>();
         for (int line : linesWithTokens(hunk)) {
             List<Unit> units = after.on(line, line).mapToObj(after.units()::get).toList();
             Probe probe = fileIsBuilt ? probes.line(after, line) : Probe.FILE;
             boolean inDefinition = units.size() == 1 && units.get(0).is(Unit.Kind.DEFINITION);
             if (inDefinition) {
-                Definition definition =
-                        new Definition(units.get(0).first(), probe.missing().kind());
+                DefinitionKey definition =
+                        new DefinitionKey(units.get(0).first(), probe.missing().kind());
                 boolean alreadyCounted = !definitions.add(definition);
                 if (alreadyCounted) {
                     continue;
@@ -182,12 +179,12 @@ final class SourceHunks {
                 continue;
             }
             if (units.stream().allMatch(Unit::structural)) {
-                structure.add(siteFor(line, probe));
+                structuralLines.add(probedLine(line, probe));
             } else {
-                code.add(siteFor(line, probe));
+                codeLines.add(probedLine(line, probe));
             }
         }
-        return code.isEmpty() ? structure : code;
+        return codeLines.isEmpty() ? structuralLines : codeLines;
     }
 
     private int[] linesWithTokens(Series.Hunk hunk) {
@@ -201,15 +198,15 @@ final class SourceHunks {
     /** Whether a line has only labels, which the compiler has merged into the code around them. */
     private boolean isFoldedLabel(List<Unit> units, int line) {
         return units.stream().allMatch(unit -> unit.is(Unit.Kind.LABEL))
-                && probes.folded(after, line).built();
+                && probes.nearby().folded(after, line).built();
     }
 
     /**
      * Pairs a line with its probe. If the compiler left no instruction for the line, the condition that guards the line
-     * may be used as the probe instead. The site is then marked as folded.
+     * may be used as the probe instead. The line is then marked as folded.
      */
-    private Site siteFor(int line, Probe probe) {
-        Probe condition = probe.equals(Probe.OPTIMISED) ? probes.folded(after, line) : Probe.NO_CODE;
+    private Site probedLine(int line, Probe probe) {
+        Probe condition = probe.equals(Probe.OPTIMISED) ? probes.nearby().folded(after, line) : Probe.NO_CODE;
         return condition.built()
                 ? new Site(line, condition, /* folded= */ true)
                 : new Site(line, probe, /* folded= */ false);
@@ -236,7 +233,7 @@ final class SourceHunks {
         boolean deletesAssembly =
                 after.path().endsWith(".S") && deleted.stream().anyMatch(unit -> unit.is(Unit.Kind.STATEMENT));
         if (deletesAssembly || isInsideCode(hunk.newFirst())) {
-            return probes.around(after, hunk.newFirst());
+            return probes.nearby().around(after, hunk.newFirst());
         }
         // A deleted definition leaves something to test only if its name is still in use.
         return Probe.any(deleted.stream().map(unit -> probes.uses(after, unit)).filter(Probe::built));
@@ -245,14 +242,15 @@ final class SourceHunks {
     /** Whether the place just before a line is inside a statement, a block or a function. */
     private boolean isInsideCode(int line) {
         // The first unit on or after the line. There is none at the end of the file.
-        int index = after.on(line, Integer.MAX_VALUE).findFirst().orElse(-1);
-        if (index < 0) {
+        OptionalInt nextIndex = after.on(line, Integer.MAX_VALUE).findFirst();
+        if (nextIndex.isEmpty()) {
             return false;
         }
+        int index = nextIndex.getAsInt();
         Unit next = after.units().get(index);
         boolean inBlock = next.depth() > 0 && !next.is(Unit.Kind.DECLARATION);
         boolean inUnit = next.first() < line;
-        // The last test is whether the function that contains the next unit has begun before the line.
-        return inUnit || inBlock || after.function(index).stream().anyMatch(unit -> unit.first() < line);
+        boolean inFunction = after.function(index).stream().anyMatch(unit -> unit.first() < line);
+        return inUnit || inBlock || inFunction;
     }
 }

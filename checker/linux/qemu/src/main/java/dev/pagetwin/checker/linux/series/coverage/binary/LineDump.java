@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.series.coverage;
+package dev.pagetwin.checker.linux.series.coverage.binary;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -52,14 +52,17 @@ final class LineDump {
     /** The last column of a row at which a statement starts. */
     private static final String STATEMENT_MARK = "x";
 
+    /** The result of {@link String#lastIndexOf} for a text that does not occur. */
+    private static final int NOT_FOUND = -1;
+
     private final Build build;
     /** Whether rows for the lines of inlined calls must be added. gcc writes such rows, and clang does not. */
     private final boolean needsInlinedCalls;
 
     /** The result: the rows of each file, by path. */
-    private final Map<String, List<Long>> files = new HashMap<>();
+    private final Map<String, List<Long>> rowsByPath = new HashMap<>();
     /** A cache from the text of a heading to its path. */
-    private final Map<String, String> paths = new HashMap<>();
+    private final Map<String, String> pathByHeading = new HashMap<>();
     /** The paths of the headings in the current unit. */
     private final Set<String> headings = new HashSet<>();
 
@@ -67,15 +70,15 @@ final class LineDump {
     private final List<Long> rowsWithoutHeading = new ArrayList<>();
 
     /** The addresses at which statements start; collected only if {@link #needsInlinedCalls}. */
-    private final SortedSet<Long> statements = new TreeSet<>();
+    private final SortedSet<Long> statementAddresses = new TreeSet<>();
 
     /** The base name that the {@link #rowsWithoutHeading} give, with a leading slash, such as {@code /rmap.c}. */
     private String nameWithoutHeading = "";
     /** The path of the current compilation unit. */
-    private String unit = "";
+    private String compilationUnit = "";
 
     /** The list that takes the next row: the rows of the last heading's file, or {@link #rowsWithoutHeading}. */
-    private List<Long> rows = rowsWithoutHeading;
+    private List<Long> currentRows = rowsWithoutHeading;
 
     private LineDump(Build build, boolean needsInlinedCalls) {
         this.needsInlinedCalls = needsInlinedCalls;
@@ -107,18 +110,18 @@ final class LineDump {
         } finally {
             Files.delete(text);
         }
-        dump.endUnit();
+        dump.endCompilationUnit();
         // Add the rows that clang omits. With gcc, no statements were collected, and this adds nothing.
-        new Stacks(build, tools).inlinedCalls(dump.statements).forEach(dump::addRows);
+        new Addr2Line(build, tools).inlinedCalls(dump.statementAddresses).forEach(dump::addRows);
         // Drop the files without rows, and the files outside the tree, whose paths are still absolute.
-        dump.files
+        dump.rowsByPath
                 .entrySet()
                 .removeIf(
                         file -> file.getKey().startsWith("/") || file.getValue().isEmpty());
-        if (dump.files.isEmpty()) {
+        if (dump.rowsByPath.isEmpty()) {
             throw new SetupException(build.vmlinux() + ": found no line table for the files in " + build.sourceRoot());
         }
-        return dump.files;
+        return dump.rowsByPath;
     }
 
     private void addRows(SourceLine line, List<Long> addresses) {
@@ -128,13 +131,13 @@ final class LineDump {
     /** Parses one line of the output. */
     private void parseLine(String line) {
         if (line.startsWith(UNIT_HEADING)) {
-            endUnit();
-            unit = path(line.substring(UNIT_HEADING.length()));
+            endCompilationUnit();
+            compilationUnit = pathInHeading(line.substring(UNIT_HEADING.length()));
         } else if (line.endsWith(":") || line.endsWith(":[++]")) {
             // A heading. readelf appends [++] to some.
-            String path = paths.computeIfAbsent(line, this::path);
+            String path = pathByHeading.computeIfAbsent(line, this::pathInHeading);
             headings.add(path);
-            rows = rowsOf(path);
+            currentRows = rowsOf(path);
         } else {
             parseRow(line);
         }
@@ -145,37 +148,40 @@ final class LineDump {
      * discarded has no kernel address.
      */
     private void parseRow(String line) {
-        // Find the address if this row starts a statement, or else take -1. A kernel has two million rows, and
-        // searching from the end is faster, as it skips the padding of the columns.
-        int addressColumn = line.endsWith(STATEMENT_MARK) ? line.lastIndexOf(KERNEL_ADDRESS) : -1;
-        if (addressColumn < 0 && line.contains(END_OF_SEQUENCE)) {
-            // The sequence ends, and the next sequence starts without a heading.
-            rows = rowsWithoutHeading;
+        // A kernel has two million rows. Searching from the end is faster, as it skips the padding of the columns.
+        int addressColumn = line.endsWith(STATEMENT_MARK) ? line.lastIndexOf(KERNEL_ADDRESS) : NOT_FOUND;
+        if (addressColumn == NOT_FOUND && line.contains(END_OF_SEQUENCE)) {
+            // The next sequence starts without a heading.
+            currentRows = rowsWithoutHeading;
         } else if (addressColumn > 0) {
-            // The row is "NAME NUMBER 0xADDRESS x".
-            String nameAndNumber = line.substring(0, addressColumn).stripTrailing();
-            int number = Integer.parseInt(nameAndNumber.substring(nameAndNumber.lastIndexOf(' ') + 1));
-            int digitsStart = addressColumn + " 0x".length();
-            int digitsEnd = line.indexOf(' ', addressColumn + 1);
-            long address = Long.parseUnsignedLong(line, digitsStart, digitsEnd, 16);
-            rows.add(LineTable.row(number, address));
-            if (needsInlinedCalls) {
-                statements.add(address);
-            }
-            if (rows == rowsWithoutHeading) {
-                nameWithoutHeading = "/" + line.substring(0, line.indexOf(' '));
-            }
+            addStatementRow(line, addressColumn);
+        }
+    }
+
+    /** Adds a row of the form {@code NAME NUMBER 0xADDRESS x}. {@code addressColumn} is the space before the 0x. */
+    private void addStatementRow(String line, int addressColumn) {
+        String nameAndNumber = line.substring(0, addressColumn).stripTrailing();
+        int number = Integer.parseInt(nameAndNumber.substring(nameAndNumber.lastIndexOf(' ') + 1));
+        int digitsStart = addressColumn + " 0x".length();
+        int digitsEnd = line.indexOf(' ', addressColumn + 1);
+        long address = Long.parseUnsignedLong(line, digitsStart, digitsEnd, 16);
+        currentRows.add(LineTable.row(number, address));
+        if (needsInlinedCalls) {
+            statementAddresses.add(address);
+        }
+        if (currentRows == rowsWithoutHeading) {
+            nameWithoutHeading = "/" + line.substring(0, line.indexOf(' '));
         }
     }
 
     /** Finishes a compilation unit, and resets the state for the next. */
-    private void endUnit() {
+    private void endCompilationUnit() {
         if (!rowsWithoutHeading.isEmpty()) {
             assignRowsWithoutHeading();
         }
         rowsWithoutHeading.clear();
         headings.clear();
-        rows = rowsWithoutHeading;
+        currentRows = rowsWithoutHeading;
     }
 
     /**
@@ -184,7 +190,7 @@ final class LineDump {
      * one match decides. If there is no such set, the rows are dropped.
      */
     private void assignRowsWithoutHeading() {
-        for (Set<String> candidates : List.of(Set.of(unit), headings, build.inputs())) {
+        for (Set<String> candidates : List.of(Set.of(compilationUnit), headings, build.inputs())) {
             List<String> matches = candidates.stream()
                     .filter(path -> ("/" + path).endsWith(nameWithoutHeading))
                     .toList();
@@ -196,11 +202,11 @@ final class LineDump {
     }
 
     private List<Long> rowsOf(String path) {
-        return files.computeIfAbsent(path, unused -> new ArrayList<>());
+        return rowsByPath.computeIfAbsent(path, unused -> new ArrayList<>());
     }
 
     /** Returns the path in a heading, decoded as UTF-8 and relative to the tree. */
-    private String path(String heading) {
+    private String pathInHeading(String heading) {
         // The output was read as ISO-8859-1, so encoding it again gives back the original bytes.
         byte[] pathBytes = heading.substring(0, heading.lastIndexOf(':')).getBytes(ISO_8859_1);
         return build.relative(new String(pathBytes, UTF_8));

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.series.coverage;
+package dev.pagetwin.checker.linux.series.coverage.binary;
 
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
@@ -14,31 +14,31 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The call graph of a built kernel, for {@link Reachability}. For each function it knows the direct callers, the system
- * calls that it implements, and whether its address is taken.
+ * The call graph of a built kernel, from which coverage tells that code is unreachable. For each function it knows the
+ * direct callers, the system calls that it implements, and whether its address is taken.
  *
  * <p>The graph is decoded from the Image and its symbols, not from the source, so it also has the calls that macros
  * make. An address counts as taken if the Image stores it as a pointer, or if another function computes it.
  */
-final class References {
+public final class References {
 
     /**
      * A function. It extends from instruction {@code first} up to {@code end}, where the next symbol begins.
      * Instructions are numbered by {@link Trace#instruction}.
      */
-    static final class Node {
+    public static final class Node {
         /** The name, without a suffix such as {@code .constprop.0} that the compiler gives to a specialised copy. */
-        final String name;
+        public final String name;
 
-        final int first;
-        final int end;
-        final Set<Node> callers = new LinkedHashSet<>();
+        public final int first;
+        public final int end;
+        public final Set<Node> callers = new LinkedHashSet<>();
 
         /** The function's numbers in the table of system calls. */
-        final Set<Integer> systemCalls = new HashSet<>();
+        public final Set<Integer> systemCalls = new HashSet<>();
 
         /** Whether the function may be called through a pointer. */
-        boolean addressTaken;
+        public boolean addressTaken;
 
         private Node(String symbol, long start, long next) {
             name = symbol.replaceFirst("\\..*", "");
@@ -56,7 +56,7 @@ final class References {
     private References() {}
 
     /** Decodes a kernel. The result has no functions if its symbols cannot be read. */
-    static References of(Build build, Toolchain tools) {
+    public static References of(Build build, Toolchain tools) {
         References references = new References();
         NavigableMap<Long, ElfSymbol> symbols = new TreeMap<>();
         String listing = tools.run(
@@ -79,13 +79,13 @@ final class References {
         }
         boolean foundImageStart = references.imageStart != 0;
         if (foundImageStart) {
-            references.read(symbols, ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN));
+            references.addFunctionsAndReferences(symbols, ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN));
         }
         return references;
     }
 
     /** Makes a node for each code symbol in the Image, and then finds the references to them. */
-    private void read(NavigableMap<Long, ElfSymbol> symbols, ByteBuffer image) {
+    private void addFunctionsAndReferences(NavigableMap<Long, ElfSymbol> symbols, ByteBuffer image) {
         symbols.forEach((start, symbol) -> {
             Long next = symbols.higherKey(start);
             long end = Math.min(imageStart + image.limit(), next == null ? Long.MAX_VALUE : next);
@@ -93,7 +93,7 @@ final class References {
                 functions.put(start, new Node(symbol.name(), start, end));
             }
         });
-        functions.forEach((start, function) -> decode(function, start, image));
+        functions.forEach((start, function) -> findCallsAndAddresses(function, start, image));
         findPointers(symbols, image);
     }
 
@@ -115,7 +115,7 @@ final class References {
     }
 
     /** Notes what a function calls, and which addresses it computes. */
-    private void decode(Node function, long start, ByteBuffer image) {
+    private void findCallsAndAddresses(Node function, long start, ByteBuffer image) {
         Set<Long> pages = new HashSet<>();
         Set<Integer> offsets = new HashSet<>();
         long end = start + (long) A64.INSTRUCTION_BYTES * (function.end - function.first);
@@ -148,7 +148,7 @@ final class References {
     }
 
     /** Returns the function that contains an instruction, if there is one. */
-    Optional<Node> at(int instruction) {
+    public Optional<Node> at(int instruction) {
         long address = imageStart + (long) A64.INSTRUCTION_BYTES * (instruction - Trace.instruction(imageStart));
         Map.Entry<Long, Node> entry = functions.floorEntry(address);
         return entry == null || instruction >= entry.getValue().end ? Optional.empty() : Optional.of(entry.getValue());

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.series.coverage;
+package dev.pagetwin.checker.linux.series.coverage.binary;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
@@ -32,7 +32,7 @@ import java.util.TreeSet;
  * information, which is slow, so it is cached in a binary file. That file has the number of source files, and then for
  * each its path, its number of rows, and the sorted rows.
  */
-final class LineTable {
+public final class LineTable {
     /** The sorted rows of each file, by path. See {@link #row} for their encoding. */
     private final Map<String, long[]> files;
 
@@ -105,7 +105,7 @@ final class LineTable {
     }
 
     /** The files with an instruction from {@code first} up to {@code end}, exclusive. */
-    Set<String> paths(int first, int end) {
+    public Set<String> paths(int first, int end) {
         Set<String> paths = paths();
         paths.removeIf(path ->
                 Arrays.stream(rows(path)).noneMatch(row -> first <= instruction(row) && instruction(row) < end));
@@ -133,7 +133,8 @@ final class LineTable {
         return instructions;
     }
 
-    Set<Integer> instructions(SourceFunction function) {
+    /** The instructions of all lines of a function, including those of its inlined copies. */
+    public Set<Integer> instructions(SourceFunction function) {
         return instructions(function.path(), function.first(), function.last());
     }
 

@@ -1,11 +1,12 @@
-package dev.pagetwin.checker.linux.series.coverage;
+package dev.pagetwin.checker.linux.series.coverage.binary;
 
 /**
  * Decodes the few arm64 instructions that branch or compute an address. A {@code word} is one 32-bit instruction. The
  * masks and bit positions are those of the Arm Architecture Reference Manual.
  */
-final class A64 {
-    static final int INSTRUCTION_BYTES = 4;
+public final class A64 {
+    /** The size of every arm64 instruction. */
+    public static final int INSTRUCTION_BYTES = 4;
     /** ADRP counts in pages of 4 KiB. */
     private static final int ADRP_SHIFT = 12;
 

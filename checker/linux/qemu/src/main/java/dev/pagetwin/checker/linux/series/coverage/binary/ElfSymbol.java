@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.series.coverage;
+package dev.pagetwin.checker.linux.series.coverage.binary;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -12,14 +12,15 @@ record ElfSymbol(long address, boolean isCode, String name) {
     /** The name of the symbol at the start of the Image. */
     static final String IMAGE_START = "_text";
 
-    /** Parses the output of {@code nm --defined-only}. */
+    /** Parses the output of {@code nm --defined-only}, whose lines are like {@code ffff800080000000 T _text}. */
     static List<ElfSymbol> parse(String listing) {
         List<ElfSymbol> symbols = new ArrayList<>();
         for (String line : listing.split("\n")) {
             String[] columns = line.split(" ");
             if (columns.length == 3) {
-                symbols.add(
-                        new ElfSymbol(Long.parseUnsignedLong(columns[0], 16), "tTwW".contains(columns[1]), columns[2]));
+                long address = Long.parseUnsignedLong(columns[0], 16);
+                boolean isCode = "tTwW".contains(columns[1]);
+                symbols.add(new ElfSymbol(address, isCode, /* name= */ columns[2]));
             }
         }
         return symbols;

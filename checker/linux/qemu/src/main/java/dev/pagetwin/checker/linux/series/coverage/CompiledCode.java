@@ -1,0 +1,73 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * Tells which lines of the patched kernel's source were compiled, and which instructions they gave. {@link Probes}
+ * builds on these facts. They come from the line table, and from the {@code #if} directives around each line.
+ */
+final class CompiledCode {
+    private final LineTable table;
+    private final PatchedTree tree;
+    /** The cached results of {@link #conditionals}. */
+    private final Map<String, Conditionals> conditionalsByPath = new HashMap<>();
+
+    CompiledCode(LineTable table, PatchedTree tree) {
+        this.table = table;
+        this.tree = tree;
+    }
+
+    /** Returns the instructions that the line table lists for a range of lines. */
+    Probe ownCode(String path, int first, int last) {
+        return Probe.of(table.instructions(path, first, last));
+    }
+
+    /** Returns all instructions of the files whose paths match, or {@link Probe#FILE} if none was compiled. */
+    Probe files(Predicate<String> paths) {
+        if (tree.inputs().stream().noneMatch(paths)) {
+            return Probe.FILE;
+        }
+        return Probe.any(table.paths().stream().filter(paths).map(path -> ownCode(path, 1, Integer.MAX_VALUE)));
+    }
+
+    /** Whether the compiler may have seen a line. */
+    boolean isCompiled(SourceFile file, int line) {
+        return tree.inputs().contains(file.path()) && !isLeftOut(file, line);
+    }
+
+    /** Whether a line is in an {@code #if} branch that the preprocessor has left out. */
+    boolean isLeftOut(SourceFile file, int line) {
+        return conditionals(file).excludes(line);
+    }
+
+    /** Returns an empty probe that carries the reason why the preprocessor has left out a line. */
+    Probe whyLeftOut(SourceFile file, int line) {
+        return conditionals(file).absence(line);
+    }
+
+    /** Whether a line is certainly compiled if the witness is compiled: no {@code #if} can drop the line alone. */
+    boolean provesCompiled(SourceFile file, Unit witness, int line) {
+        return conditionals(file).builtWith(line, witness.first());
+    }
+
+    /**
+     * Whether it is unknown if a definition was compiled. For example, both branches of an {@code #if} define the same
+     * macro, and the condition of the {@code #if} cannot be evaluated.
+     */
+    boolean isAmbiguous(SourceFile file, Unit unit) {
+        return file.units().stream()
+                .anyMatch(other -> other.name().equals(unit.name())
+                        && !isLeftOut(file, other.first())
+                        && !provesCompiled(file, other, unit.first()));
+    }
+
+    /** Returns the {@code #if} branches of a file, which tell the lines that the preprocessor has left out. */
+    Conditionals conditionals(SourceFile file) {
+        return conditionalsByPath.computeIfAbsent(file.path(), unused -> Conditionals.of(file, table, tree.options()));
+    }
+}

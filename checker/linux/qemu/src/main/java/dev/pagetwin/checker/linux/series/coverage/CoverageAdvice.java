@@ -1,0 +1,106 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Tells the user which changed code did not run, and which command-line options may make it run. For example:
+ *
+ * <pre>
+ * never ran: mm/a.c:3-5 in f()
+ *   last condition that ran: mm/a.c:2: if (enabled)
+ *   depends on: a.enabled
+ * To test what it guards: --append a.enabled=VALUE
+ * </pre>
+ */
+public final class CoverageAdvice {
+    private CoverageAdvice() {}
+
+    /** Says what did not run, and how to run it. */
+    public static String explain(CoverageReport report) {
+        List<String> lines = new ArrayList<>();
+        report.gaps().forEach(gap -> lines.addAll(describe(gap)));
+        lines.addAll(advice(report));
+        if (!report.gaps().isEmpty()) {
+            lines.add("To run it with your own litmus test, C file or selftest: check --run FILE");
+        }
+        lines.add("To accept untested code: --fail-under 0");
+        return String.join("\n", lines);
+    }
+
+    /** Returns the lines of output for one gap. */
+    private static List<String> describe(Gap gap) {
+        List<String> lines = new ArrayList<>(wrap("never ran: ", gap.place()));
+        Condition condition = gap.condition();
+        if (condition != null) {
+            lines.addAll(wrap("  last condition that ran: ", condition.toString()));
+        }
+        if (gap.isBehindKnob()) {
+            String names = gap.knobs().stream().map(Knob::name).collect(Collectors.joining(", "));
+            lines.addAll(wrap("  depends on: ", names));
+        }
+        return lines;
+    }
+
+    /** Returns lines of advice: the command-line options that may build or run the uncovered code. */
+    public static List<String> advice(CoverageReport report) {
+        List<String> lines = new ArrayList<>();
+        Set<Knob> knobs = knobsWorthSetting(report);
+        for (Knob knob : knobs) {
+            lines.add(Output.oneLine("To test what it guards: " + knob.option()));
+        }
+        if (knobs.isEmpty() && !report.gaps().isEmpty()) {
+            lines.add("To run code that a setting guards: --set PATH=VALUE");
+        }
+        if (report.lines().stream().anyMatch(CoverageAdvice::mayNeedConfig)) {
+            String configLines = missingOptions(report);
+            String commandLineOption = "--config FILE" + (configLines.isEmpty() ? "" : " with " + configLines);
+            lines.addAll(wrap(/* prefix= */ "", "To build code that the config leaves out: " + commandLineOption));
+        }
+        return lines;
+    }
+
+    /**
+     * Returns the knobs to suggest to the user. A knob is suggested if it guards a gap, or if it is tested on the way
+     * to a function that never ran.
+     */
+    private static Set<Knob> knobsWorthSetting(CoverageReport report) {
+        Set<Knob> knobs = new LinkedHashSet<>(report.guardingKnobs());
+        for (Gap gap : report.gaps()) {
+            if (gap.wholeFunction()) {
+                knobs.addAll(report.knobsTestedBefore(gap));
+            }
+        }
+        return knobs;
+    }
+
+    /**
+     * Whether another config might build a line. That includes a line that the compiler has optimised away, since the
+     * cause may be a false {@code IS_ENABLED()}.
+     */
+    private static boolean mayNeedConfig(ChangedLine line) {
+        return line.status() == Status.NOT_BUILT && line.reason().kind() != Reason.Kind.NO_BASE;
+    }
+
+    /** The config lines that would build more of the series, separated by commas. */
+    private static String missingOptions(CoverageReport report) {
+        return report.lines().stream()
+                .map(ChangedLine::reason)
+                .filter(reason -> reason.kind() == Reason.Kind.OPTION)
+                .flatMap(reason -> reason.names().stream())
+                .distinct()
+                .map(option -> option + "=y")
+                .collect(Collectors.joining(", "));
+    }
+
+    /** Returns a text after a prefix, wrapped into lines for the terminal. */
+    private static List<String> wrap(String prefix, String text) {
+        return Wrap.words(prefix, Output.oneLine(text));
+    }
+}

@@ -1,0 +1,108 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Finds the code that uses a macro, variable, type or function, for {@link Probes}. Such a definition may have no
+ * instructions of its own, and then counts as run if one of its uses has run.
+ *
+ * <p>The search is recursive. If the macro {@code A} is used only by the macro {@code B}, then the uses of {@code B}
+ * count as uses of {@code A}.
+ */
+final class DefinitionUses {
+    /** The most files that are searched for uses of a name. A missed use can only lower the reported coverage. */
+    private static final int MAX_FILES = 60;
+
+    /** The longest chain of definitions that is followed, as when one macro is used only by another. */
+    private static final int MAX_NESTING = 4;
+
+    /** The index of "(" among the tokens of {@code # define NAME (}. */
+    private static final int AFTER_MACRO_NAME = 3;
+
+    private final PatchedTree tree;
+
+    /** The cached results of {@link #probeOfUses}, by {@code PATH:NAME}. */
+    private final Map<String, Probe> usesByDefinition = new HashMap<>();
+
+    /** The number of calls of {@link #probeOfUses} that are in progress. */
+    private int nestingDepth;
+
+    DefinitionUses(PatchedTree tree) {
+        this.tree = tree;
+    }
+
+    /**
+     * Returns the union of the probes of all units that use a definition. {@code probes} gives the probe of each such
+     * unit, and calls this method again if that unit is itself a definition.
+     */
+    Probe probeOfUses(SourceFile file, Unit definition, Probes probes) {
+        String name = definition.name();
+        String key = file.path() + ":" + name;
+        // Return the cached probe if there is one. Give up on a nameless definition, and on too long a chain.
+        if (name.isEmpty() || usesByDefinition.containsKey(key) || nestingDepth == MAX_NESTING) {
+            return usesByDefinition.getOrDefault(key, Probe.NO_CODE);
+        }
+        // This placeholder ends the recursion if definitions refer to each other.
+        usesByDefinition.put(key, Probe.NO_CODE);
+        nestingDepth++;
+        List<Probe> found = findUses(file, definition, probes);
+        nestingDepth--;
+        if (isMacroWithParameters(definition) && !name.equals("pr_fmt")) {
+            // If no use has instructions, the union below yields this probe in place of NO_CODE. So an unused macro
+            // with parameters is reported, while an unused constant is ignored. pr_fmt is an exception, because files
+            // define it for the printk macros and never name it again.
+            found.add(Probe.OPTIMISED);
+        }
+        Probe probe = Probe.any(found.stream());
+        usesByDefinition.put(key, probe);
+        return probe;
+    }
+
+    /** Returns a probe for each unit that uses a definition of the file {@code definingFile}. */
+    private List<Probe> findUses(SourceFile definingFile, Unit definition, Probes probes) {
+        String name = definition.name();
+        List<String> words = definition.words();
+        boolean isGlobalVariable = !words.contains("static") && words.contains("=") && words.contains(";");
+        boolean isVisibleElsewhere = definingFile.path().endsWith(".h") || isGlobalVariable;
+        // The deeper the chain of definitions, the fewer files are searched, which bounds the total work.
+        List<SourceFile> users = isVisibleElsewhere ? tree.mentioning(name, MAX_FILES / nestingDepth) : List.of(definingFile);
+        List<Probe> found = new ArrayList<>();
+        for (SourceFile user : users) {
+            // In a file with its own definition of the name, the name means something else.
+            boolean hasOwnDefinition = user != definingFile
+                    && user.units().stream().anyMatch(unit -> unit.name().equals(name));
+            if (hasOwnDefinition) {
+                continue;
+            }
+            for (int i = 0; i < user.units().size(); i++) {
+                if (refersTo(user.units().get(i), name)) {
+                    found.add(probes.probeOfUnit(user, i));
+                }
+            }
+        }
+        return found;
+    }
+
+    private static boolean isMacroWithParameters(Unit definition) {
+        return definition.words().contains("define") && definition.words().indexOf("(") == AFTER_MACRO_NAME;
+    }
+
+    /**
+     * Whether a unit refers to a name. These do not count: the definition of the name, a struct field with the same
+     * name, and an include guard.
+     */
+    private static boolean refersTo(Unit unit, String name) {
+        int position = unit.words().indexOf(name);
+        if (position < 0 || unit.name().equals(name)) {
+            return false;
+        }
+        boolean isFieldOrIncludeGuard =
+                position > 0 && unit.words().get(position - 1).matches("\\.|->|ifndef");
+        return !isFieldOrIncludeGuard;
+    }
+}

@@ -1,0 +1,36 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
+import java.util.BitSet;
+import java.util.Set;
+
+/**
+ * Tells which lines and functions of the patched kernel have run. {@link GapFinder} and its helpers use it to explain
+ * why other lines have not.
+ *
+ * @param executed the instructions that ran, numbered as in the {@link LineTable}
+ */
+record ExecutedSource(LineTable table, BitSet executed) {
+    /** Whether any instruction of a function ran. */
+    boolean entered(SourceFunction function) {
+        return ran(function.path(), function.first(), function.last());
+    }
+
+    /** Whether any instruction of the lines {@code first} to {@code last} ran. */
+    boolean ran(String path, int first, int last) {
+        return table.instructions(path, first, last).stream().anyMatch(executed::get);
+    }
+
+    /**
+     * Whether a unit ran. A condition that begins with an inlined call may have no instruction of its own, and is
+     * assumed to have run if its function was entered.
+     */
+    boolean mayHaveRun(SourceFunction function, Unit unit) {
+        Set<Integer> instructions = table.instructions(function.path(), unit.first(), unit.last());
+        return instructions.isEmpty()
+                ? entered(function)
+                : instructions.stream().anyMatch(executed::get);
+    }
+}

@@ -1,0 +1,59 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Exempts the changed lines that no test can run, so that {@link PatchCoverage} does not count them as untested. An
+ * exempt line is reported with the reason, such as that nothing in this kernel calls its function.
+ *
+ * @param hunks every hunk of the series
+ */
+record Exemptions(PatchedTree tree, List<HunkProbes> hunks, Reachability reachability) {
+    /** Returns the line with the reason why the guest cannot reach it, or unchanged if there is no such reason. */
+    ChangedLine exemptIfUnreachable(ChangedLine line) {
+        Optional<Reason> reason = whyUnreachable(line);
+        return reason.isPresent() ? line.notRun(reason.get()) : line;
+    }
+
+    /** Returns why a line that did not run is exempt: the guest cannot reach it. Empty if it is not exempt. */
+    private Optional<Reason> whyUnreachable(ChangedLine line) {
+        // The candidates are the lines that never ran, and the lines for which the compiler has left no instruction.
+        boolean mayBeExempt = line.status() == Status.NEVER_RAN || line.reason().kind() == Reason.Kind.OPTIMISED;
+        if (!mayBeExempt) {
+            return Optional.empty();
+        }
+        SourceFunction function = tree.functionAt(line.path(), line.number()).orElse(null);
+        if (function == null) {
+            // The line is in a macro or a table, so the code that uses it decides.
+            return reachability.whyUnreachable(HunkProbes.probeOfLine(hunks, line).instructions());
+        }
+        Optional<Reason> reason = reachability.whyUnreachable(function);
+        // A function without a caller is normally exempt, but not if the series itself has added it as dead code.
+        boolean hasNoCaller = reason.isPresent() && reason.get().kind() == Reason.Kind.NO_CALLER;
+        return hasNoCaller && isNewAndUnused(function) ? Optional.empty() : reason;
+    }
+
+    /** Whether the series adds a function and never uses it, not even under an {@code #ifdef}. */
+    private boolean isNewAndUnused(SourceFunction function) {
+        // An __exit function never runs in a built-in driver, so it is no mistake that nothing calls it.
+        if (function.signature().words().contains("__exit")) {
+            return false;
+        }
+        String name = function.name();
+        List<String> paths = hunks.stream()
+                .filter(HunkProbes::inSource)
+                .map(HunkProbes::path)
+                .distinct()
+                .toList();
+        for (String path : paths) {
+            boolean existedBefore = tree.before(path).words().contains(name);
+            if (existedBefore || tree.file(path).units().stream().anyMatch(unit -> Reachability.uses(unit, name))) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

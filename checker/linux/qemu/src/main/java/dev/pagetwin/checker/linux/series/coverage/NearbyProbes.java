@@ -1,0 +1,225 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.common.csyntax.Unit.Kind;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/**
+ * Finds nearby code whose execution can stand in for a source line that has no instructions of its own. There are three
+ * cases:
+ *
+ * <ul>
+ *   <li>{@link #folded}: the compiler has merged the line into other code. In {@code if (err) return;}, the test of
+ *       {@code err} stands in for the {@code return}.
+ *   <li>{@link #around}: the series has deleted the line.
+ *   <li>{@link #neighbour}: any other statement or label, for which a statement of the same block stands in.
+ * </ul>
+ *
+ * <p>An {@code index} is a position in the file's list of {@link Unit}s, and a unit's depth is the number of blocks
+ * around it.
+ */
+final class NearbyProbes {
+    private final Probes probes;
+    private final CompiledCode code;
+
+    NearbyProbes(Probes probes, CompiledCode code) {
+        this.probes = probes;
+        this.code = code;
+    }
+
+    /**
+     * Returns the probe for a line that the compiler has <em>folded</em>: merged into nearby code, so that the line has
+     * no instruction of its own. The probe shows only that the line may have run.
+     *
+     * <p>For a goto label, the code next to the label stands in. For a jump or a statement without a call, the
+     * condition that guards it stands in. For any other line the result is {@link Probe#OPTIMISED}.
+     */
+    Probe folded(SourceFile file, int line) {
+        List<Unit> units = file.units();
+        int index = unitsFrom(file, line).findFirst().orElse(units.size() - 1);
+        Unit target = units.get(index);
+        boolean isGotoLabel = target.is(Kind.LABEL) && !target.words().get(0).matches("case|default");
+        if (isGotoLabel) {
+            return around(file, line);
+        }
+        boolean isStatementWithoutCall = target.is(Kind.STATEMENT) && !target.words().contains("(");
+        boolean mayBeFolded = target.jumps() || isStatementWithoutCall;
+        return mayBeFolded ? guardingCondition(file, index, line) : Probe.OPTIMISED;
+    }
+
+    /**
+     * Walks back from the unit at an index to the condition that guards it, and returns that condition's instructions.
+     * Gives up with {@link Probe#OPTIMISED} if other code or a label lies between them.
+     */
+    private Probe guardingCondition(SourceFile file, int index, int line) {
+        List<Unit> units = file.units();
+        Unit target = units.get(index);
+        // If the unit is in an "else" branch, the walk first meets that "else". From there on, the walk skips the
+        // bodies of the earlier branches, until it reaches the "if".
+        boolean hasLeftElseBranch = false;
+        for (int i = index - 1; i >= 0; i--) {
+            Unit unit = units.get(i);
+            Probe probe = standInCode(file, unit, line);
+            if (hasLeftElseBranch && unit.depth() >= target.depth()) {
+                continue;
+            }
+            if (unit.is(Kind.CONTROL) && !unit.words().contains("else")) {
+                return isRemovedCondition(file, i, probe, line) ? Probe.OPTIMISED : probe;
+            }
+            // Any other head of a branch has returned above, so a CONTROL unit here is an "else" or "else if".
+            hasLeftElseBranch |= unit.is(Kind.CONTROL) && unit.depth() < target.depth();
+            if (probe.built() || unit.is(Kind.LABEL, Kind.SIGNATURE)) {
+                break;
+            }
+        }
+        return Probe.OPTIMISED;
+    }
+
+    /**
+     * Whether the compiler has removed the condition at an index, as it does if the condition is constant. The line
+     * table then gives the condition only instructions of the statements after it, which prove nothing about the
+     * condition.
+     *
+     * @param probe the instructions that the line table gives the condition
+     * @param line the line that the condition guards
+     */
+    private boolean isRemovedCondition(SourceFile file, int index, Probe probe, int line) {
+        int lineAfterCondition = file.units().get(index).last() + 1;
+        int endOfFunction =
+                file.function(index).stream().mapToInt(Unit::last).max().orElse(line);
+        return code.ownCode(file.path(), lineAfterCondition, endOfFunction).instructions()
+                .containsAll(probe.instructions());
+    }
+
+    /**
+     * Returns the probe for the place just before a line, which is the code next to that place. The main use is for
+     * code that the patch has deleted there.
+     */
+    Probe around(SourceFile file, int line) {
+        if (code.isLeftOut(file, line)) {
+            return code.whyLeftOut(file, line);
+        }
+        for (int i : unitsFrom(file, line).toArray()) {
+            Unit unit = file.units().get(i);
+            if (unit.first() < line) {
+                // The deletion was in the middle of this unit.
+                return probes.probeOfUnit(file, i);
+            }
+            if (unit.depth() > 0) {
+                // The deletion was inside a block.
+                return neighbour(file, headOfEmptiedBranch(file.units(), i), line, /* standsInForDeletion= */ true);
+            }
+            if (unit.is(Kind.SIGNATURE)) {
+                // The deletion was between two functions.
+                break;
+            }
+        }
+        return Probe.NO_CODE;
+    }
+
+    /**
+     * Returns the unit at which the search for the neighbour of a deletion starts. If the deletion leaves a branch
+     * empty, the compiler removes the branch and its condition, so the search must start outside that branch.
+     *
+     * @return the index of that condition if the unit at {@code index} is in an empty branch; otherwise {@code index}
+     */
+    private static int headOfEmptiedBranch(List<Unit> units, int index) {
+        int depth = units.get(index).depth();
+        Predicate<Unit> isFiller = unit -> unit.doesNothing() || unit.is(Kind.OPEN, Kind.CLOSE);
+        // Walk back over braces and empty statements. If the block has nothing else, this ends at its condition.
+        int head = index;
+        while (head > 0 && units.get(head).depth() == depth && isFiller.test(units.get(head))) {
+            head--;
+        }
+        boolean isEmptyUpToIndex = head < index && units.get(head).is(Kind.CONTROL);
+        if (!isEmptyUpToIndex) {
+            return index;
+        }
+        boolean restOfBlockIsEmpty = units.subList(index, units.size()).stream()
+                .takeWhile(unit -> unit.depth() >= depth)
+                .allMatch(isFiller);
+        return restOfBlockIsEmpty ? head : index;
+    }
+
+    /**
+     * Returns the instructions of the nearest compiled statement of the same block, looking first forwards and then
+     * backwards. The search stops at a label and at the bounds of the block, since code beyond them can run although
+     * {@code line} does not.
+     *
+     * @param index the unit at which the search starts
+     * @param line the line for which the neighbour will stand in
+     * @param standsInForDeletion whether the neighbour stands in for deleted code. Otherwise the backward search stops
+     *     at a jump such as {@code return}, because the jump does not lead to the line
+     */
+    Probe neighbour(SourceFile file, int index, int line, boolean standsInForDeletion) {
+        Probe following = nextNeighbour(file, index, line);
+        return following.built() ? following : previousNeighbour(file, index, line, standsInForDeletion);
+    }
+
+    /** The forward half of {@link #neighbour}. The unit at {@code index} is included. */
+    private Probe nextNeighbour(SourceFile file, int index, int line) {
+        List<Unit> units = file.units();
+        int depth = units.get(index).depth();
+        for (Unit unit : units.subList(index, units.size())) {
+            boolean closesBlock = unit.is(Kind.CLOSE) && unit.depth() == depth;
+            if (endsNeighbourSearch(unit, depth) || closesBlock) {
+                break;
+            }
+            Probe probe = standInCode(file, unit, line);
+            if (probe.built()) {
+                return probe;
+            }
+        }
+        return Probe.OPTIMISED;
+    }
+
+    /** The backward half of {@link #neighbour}. If it reaches the signature, the whole function stands in. */
+    private Probe previousNeighbour(SourceFile file, int index, int line, boolean standsInForDeletion) {
+        List<Unit> units = file.units();
+        int depth = units.get(index).depth();
+        for (int i = index - 1; i >= 0; i--) {
+            Unit unit = units.get(i);
+            if (unit.is(Kind.SIGNATURE) && code.provesCompiled(file, unit, line)) {
+                return probes.probeOfFunction(file, file.function(i));
+            }
+            if (endsNeighbourSearch(unit, depth) || (!standsInForDeletion && unit.jumps())) {
+                break;
+            }
+            Probe probe = standInCode(file, unit, line);
+            if (unit.depth() == depth && probe.built()) {
+                return probe;
+            }
+        }
+        return Probe.OPTIMISED;
+    }
+
+    /**
+     * Whether the search for a neighbour must stop at a unit: a label, a function's signature, or a unit outside the
+     * block at this depth.
+     */
+    private static boolean endsNeighbourSearch(Unit unit, int depth) {
+        boolean isInOuterBlock = unit.depth() > 0 && unit.depth() < depth;
+        return unit.is(Kind.LABEL, Kind.SIGNATURE) || isInOuterBlock;
+    }
+
+    /**
+     * Returns the instructions of a statement or condition that is to stand in for a line. The result is {@link
+     * Probe#NO_CODE} for any other kind of unit. It is also {@code NO_CODE} if an {@code #if} could leave out the line
+     * and keep the unit, since the unit then proves nothing about the line.
+     */
+    private Probe standInCode(SourceFile file, Unit unit, int line) {
+        boolean isCode = unit.is(Kind.STATEMENT, Kind.CONTROL) && !unit.doesNothing();
+        if (isCode && code.provesCompiled(file, unit, line)) {
+            return code.ownCode(file.path(), unit.first(), unit.last());
+        }
+        return Probe.NO_CODE;
+    }
+
+    /** Returns the indexes of the units on a line and on all later lines. */
+    private static IntStream unitsFrom(SourceFile file, int line) {
+        return file.on(line, Integer.MAX_VALUE);
+    }
+}

@@ -1,0 +1,78 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.linux.common.csyntax.Token;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.common.csyntax.Unit.Kind;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Finds the lines that short-circuit evaluation may have skipped, for {@link GapFinder}. In {@code if (enabled &&
+ * f())}, the line table cannot show whether {@code f()} ran, because both operands belong to one statement.
+ */
+record ShortCircuits(PatchedTree tree, ExecutedSource executed) {
+    /**
+     * Returns the statement that contains a line, if the statement ran and may have skipped the operands on that line
+     * after testing one of the names.
+     *
+     * @param names the variables and functions of interest, such as {@code enabled}
+     */
+    Optional<Condition> shortCircuit(SourceFunction function, int line, Set<String> names) {
+        List<Unit> units = function.units();
+        // The first unit is the signature, and the last is the closing brace.
+        for (int i = 1; i + 1 < units.size(); i++) {
+            Unit unit = units.get(i);
+            if (!unit.overlaps(line, line) || !executed.mayHaveRun(function, unit)) {
+                continue;
+            }
+            OptionalInt firstSkippable = firstSkippableLine(function, unit, names);
+            boolean isLineSkippable = firstSkippable.isPresent() && firstSkippable.getAsInt() <= line;
+            if (isLineSkippable && !allOperandsRan(function, i)) {
+                return Optional.of(Condition.of(tree, function, unit));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Returns the first line of a unit whose operands may be skipped after a test of one of the names, if there is such
+     * a line. For the name {@code enabled} and the unit {@code if (enabled && f())}, this is the line of {@code f}.
+     */
+    private OptionalInt firstSkippableLine(SourceFunction function, Unit unit, Set<String> names) {
+        if (Collections.disjoint(names, unit.names())) {
+            return OptionalInt.empty();
+        }
+        // Go to the first of the names, then to the next &&, || or ?, and take the token after that operator.
+        return tree.file(function.path()).tokens().stream()
+                .filter(token -> unit.overlaps(token.line(), token.line()))
+                .dropWhile(token -> !isAmong(token, names))
+                .dropWhile(token -> !Set.of("&&", "||", "?").contains(token.text()))
+                .skip(1)
+                .mapToInt(Token::line)
+                .findFirst();
+    }
+
+    /** Whether a token is one of the names. In a set of names, a field of a struct has a leading dot. */
+    private static boolean isAmong(Token token, Set<String> names) {
+        return names.contains(token.text()) || names.contains("." + token.text());
+    }
+
+    /**
+     * Whether every operand of the condition at an index is known to have been evaluated. That is so if the condition
+     * has no {@code ||} or {@code ?}, and its body ran.
+     */
+    private boolean allOperandsRan(SourceFunction function, int index) {
+        Unit control = function.units().get(index);
+        if (!control.is(Kind.CONTROL) || !Collections.disjoint(control.words(), List.of("||", "?"))) {
+            return false;
+        }
+        Stream<Unit> body = function.units().stream().skip(index + 1).takeWhile(unit -> unit.depth() > control.depth());
+        // A statement on the same line as the condition proves nothing, since the two share that line's instructions.
+        return body.anyMatch(unit -> unit.first() > control.last() && executed.ran(function.path(), unit.first(), unit.last()));
+    }
+}

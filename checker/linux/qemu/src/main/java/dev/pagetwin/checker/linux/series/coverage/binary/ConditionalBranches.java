@@ -1,0 +1,63 @@
+package dev.pagetwin.checker.linux.series.coverage.binary;
+
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.series.coverage.binary.Addr2Line.InlinePosition;
+import dev.pagetwin.checker.linux.series.coverage.binary.KernelSymbols.FunctionRange;
+import dev.pagetwin.checker.linux.series.kbuild.Build;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Finds the conditional branch instructions of a built kernel, by decoding its Image, and looks up their source lines.
+ * Coverage uses them to tell which branches belong to the conditions that a series changes. Instructions are numbered
+ * by {@link Trace#instruction}.
+ */
+public record ConditionalBranches(Build build, KernelSymbols symbols, Addr2Line addr2Line) {
+    /**
+     * Finds all conditional branches in the functions that contain one of these instructions.
+     *
+     * @return the chain of source lines of each branch, innermost first, by the branch's instruction number
+     */
+    public Map<Integer, List<SourceLine>> inFunctionsContaining(BitSet instructions) {
+        ByteBuffer image = ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN);
+        long imageStart = symbols.imageStart();
+        List<Long> branches = new ArrayList<>();
+        for (FunctionRange function : symbols.functions()) {
+            // Kernel addresses are negative as longs, so the offsets from the start of the Image are compared instead.
+            boolean inImage = function.address() - imageStart >= 0 && function.end() - imageStart <= image.limit();
+            if (inImage && containsAny(function, instructions)) {
+                branches.addAll(conditionalBranches(function, image, imageStart));
+            }
+        }
+        Map<Integer, List<SourceLine>> lines = new HashMap<>();
+        for (Map.Entry<Long, List<InlinePosition>> branch : addr2Line.inlineChains(branches).entrySet()) {
+            List<SourceLine> chain =
+                    branch.getValue().stream().map(InlinePosition::line).toList();
+            lines.put(Trace.instruction(branch.getKey()), chain);
+        }
+        return lines;
+    }
+
+    private static boolean containsAny(FunctionRange function, BitSet instructions) {
+        int first = Trace.instruction(function.address());
+        int end = Trace.instruction(function.end());
+        return !instructions.get(first, end).isEmpty();
+    }
+
+    /** Decodes a function from the Image, and returns the addresses of its conditional branches. */
+    private static List<Long> conditionalBranches(FunctionRange function, ByteBuffer image, long imageStart) {
+        List<Long> branches = new ArrayList<>();
+        long lastAddress = function.end() - A64.INSTRUCTION_BYTES;
+        for (long pc = function.address(); pc <= lastAddress; pc += A64.INSTRUCTION_BYTES) {
+            if (A64.isConditionalBranch(image.getInt((int) (pc - imageStart)))) {
+                branches.add(pc);
+            }
+        }
+        return branches;
+    }
+}

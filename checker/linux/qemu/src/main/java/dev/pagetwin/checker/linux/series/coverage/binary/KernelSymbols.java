@@ -1,0 +1,79 @@
+package dev.pagetwin.checker.linux.series.coverage.binary;
+
+import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.series.kbuild.Build;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+
+/** The functions of a built kernel, with their addresses as nm lists them. nm runs on the first query. */
+public final class KernelSymbols {
+    /**
+     * A function. The {@code size} is the distance to the next symbol, which is how the kernel computes the size in a
+     * stack frame.
+     */
+    public record FunctionRange(long address, long size) {
+        public long end() {
+            return address + size;
+        }
+    }
+
+    private final Build build;
+    private final Toolchain tools;
+
+    /** The cache of {@link #symbols()}; empty until its first call. */
+    private final Map<String, List<FunctionRange>> symbolsByName = new HashMap<>();
+
+    public KernelSymbols(Build build, Toolchain tools) {
+        this.build = build;
+        this.tools = tools;
+    }
+
+    /** Returns the functions with a name. Several static functions may have the same name. */
+    public List<FunctionRange> named(String name) {
+        return symbols().getOrDefault(name, List.of());
+    }
+
+    /** Returns all functions of the kernel. */
+    public List<FunctionRange> functions() {
+        return symbols().values().stream().flatMap(List::stream).toList();
+    }
+
+    /** Returns the address of an instruction; the inverse of {@link Trace#instruction}. */
+    public long addressOf(int instruction) {
+        long imageStart = imageStart();
+        return imageStart + (long) A64.INSTRUCTION_BYTES * (instruction - Trace.instruction(imageStart));
+    }
+
+    /** Returns the address of the kernel Image's first byte, or 0 if vmlinux lacks that symbol. */
+    public long imageStart() {
+        List<FunctionRange> start = symbols().get(ElfSymbol.IMAGE_START);
+        return start == null ? 0 : start.get(0).address;
+    }
+
+    /** Returns the functions by name, and reads them on the first call. */
+    private Map<String, List<FunctionRange>> symbols() {
+        if (!symbolsByName.isEmpty()) {
+            return symbolsByName;
+        }
+        String listing = tools.run(build.directory(), "nm", "--defined-only", build.vmlinux().toString())
+                .orThrow("nm: ");
+        List<ElfSymbol> code = ElfSymbol.parse(listing).stream()
+                .filter(ElfSymbol::isCode)
+                .toList();
+        // Each symbol reaches to the next higher start address.
+        TreeSet<Long> starts = new TreeSet<>();
+        code.forEach(symbol -> starts.add(symbol.address()));
+        for (ElfSymbol symbol : code) {
+            Long next = starts.higher(symbol.address());
+            long size = next == null ? 0 : next - symbol.address();
+            symbolsByName
+                    .computeIfAbsent(symbol.name(), name -> new ArrayList<>())
+                    .add(new FunctionRange(symbol.address(), size));
+        }
+        return symbolsByName;
+    }
+}
