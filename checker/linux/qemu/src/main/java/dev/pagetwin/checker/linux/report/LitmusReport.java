@@ -69,7 +69,7 @@ public record LitmusReport(
         }
         if (coverage != null) {
             String functionsRun =
-                    coverage.lines(table.tested().results().ranByCalls()).functionsThatRan();
+                    coverage.measureLinesOnly(table.tested().results().ranByCalls()).functionsThatRan();
             if (!functionsRun.isEmpty()) {
                 lines.add("the calls ran " + functionsRun);
             } else if (finished) {

@@ -193,7 +193,7 @@ public record PatchPage(
         }
         // In a hunk that only deletes code, a line that is not deleted belongs to the surrounding code.
         boolean measuresSurroundings =
-                coverage.deletion() && coverage.lines().stream().anyMatch(line -> !line.deleted());
+                coverage.onlyDeletes() && coverage.lines().stream().anyMatch(line -> !line.deleted());
         if (measuresSurroundings) {
             // The deleted lines were not measured on the unpatched kernel, so show the coverage of the code around
             // them.
@@ -218,7 +218,7 @@ public record PatchPage(
 
     private static DiffRow addedRow(HunkCoverage coverage, int number, List<String> file) {
         for (ChangedLine line : coverage.lines()) {
-            if (line.number() == number && !line.deleted() && !coverage.deletion()) {
+            if (line.number() == number && !line.deleted() && !coverage.onlyDeletes()) {
                 return row(cssClass(line.status()), line.status().text(), number, "+", file);
             }
         }

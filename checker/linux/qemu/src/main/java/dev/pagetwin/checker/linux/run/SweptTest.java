@@ -226,7 +226,7 @@ record SweptTest(
     }
 
     private static String nearestInMm(Stacks stacks, List<Integer> accesses) {
-        return stacks.firstInMm(
+        return stacks.firstPlaceInMmOrFs(
                 accesses.stream().distinct().limit(ACCESSES_NEAR).toList());
     }
 

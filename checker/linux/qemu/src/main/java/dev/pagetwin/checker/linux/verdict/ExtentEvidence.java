@@ -79,7 +79,7 @@ public sealed interface ExtentEvidence extends Evidence {
     record LineCoverage(CoverageGate gate, CoverageReport report) implements ExtentEvidence {
         boolean fallsShort() {
             // shortfall() says why the coverage is too low, or returns null if it is enough.
-            return gate.shortfall(report) != null;
+            return gate.whyTooLow(report) != null;
         }
 
         @Override
@@ -89,7 +89,7 @@ public sealed interface ExtentEvidence extends Evidence {
 
         @Override
         public String message() {
-            String shortfall = gate.shortfall(report);
+            String shortfall = gate.whyTooLow(report);
             if (shortfall != null) {
                 return shortfall;
             }

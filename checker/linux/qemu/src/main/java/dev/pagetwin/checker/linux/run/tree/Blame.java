@@ -63,7 +63,7 @@ final class Blame {
         this.pair = pair;
         this.session = pair.session();
         this.report = new PatchReport(session.series(), session.context());
-        this.coverage = pair.coverage().lines(executed);
+        this.coverage = pair.coverage().measureLinesOnly(executed);
     }
 
     /**
@@ -176,10 +176,10 @@ final class Blame {
      * @param programs runs the programs on a kernel, and returns the instructions that they executed
      */
     private CoverageReport changedCodeOf(Function<Runner, BitSet> programs, BaseKernel base) {
-        CoverageReport added = pair.coverage().lines(instructionsOf(programs, pair.patched()));
+        CoverageReport added = pair.coverage().measureLinesOnly(instructionsOf(programs, pair.patched()));
         return base.deletedLines().isEmpty()
                 ? added
-                : base.deletedLines().addTo(added, instructionsOf(programs, base.runner()));
+                : base.deletedLines().mergeInto(added, instructionsOf(programs, base.runner()));
     }
 
     /** Returns the instructions that the programs run on one kernel, or none if its guest fails. */
@@ -202,8 +202,8 @@ final class Blame {
     /** Adds source files and lines to the kernel stacks of a failure. */
     private Finding withSourceLines(Finding finding) {
         Failure failure = finding.failure();
-        String detail = session.kernels().stacks().withLines(failure.detail());
-        String raceStacks = session.kernels().stacks().withLines(String.join("\n", failure.raceStacks()));
+        String detail = session.kernels().stacks().withSourceLines(failure.detail());
+        String raceStacks = session.kernels().stacks().withSourceLines(String.join("\n", failure.raceStacks()));
         Failure symbolized =
                 failure.withDetail(detail).withRaceStacks(raceStacks.lines().toList());
         return new Finding(finding.earlier(), finding.program(), symbolized);

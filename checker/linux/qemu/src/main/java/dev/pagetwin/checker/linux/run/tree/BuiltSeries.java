@@ -173,7 +173,7 @@ record BuiltSeries(
      * failure stays as it is.
      */
     TestResult withLines(TestResult test) {
-        return test.known() ? test : test.withDetail(stacks.withLines(test.detail()));
+        return test.known() ? test : test.withDetail(stacks.withSourceLines(test.detail()));
     }
 
     /** Whether lockdep checks the order of locks in the patched kernel. */

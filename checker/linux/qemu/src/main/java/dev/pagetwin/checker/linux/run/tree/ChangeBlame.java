@@ -73,7 +73,7 @@ record ChangeBlame(KernelPair pair) {
 
     /** The numbers of the patches that have a line among the executed instructions. */
     private Set<Integer> patchesOf(BitSet executed) {
-        return pair.coverage().lines(executed).patchesThatRan(pair.session().series());
+        return pair.coverage().measureLinesOnly(executed).patchesThatRan(pair.session().series());
     }
 
     private static TestResult withCulprit(TestResult test, Culprit culprit) {

@@ -46,7 +46,7 @@ record CoverageStage(KernelPair pair) {
         BaseKernel base = pair.base();
         return base == null
                 ? DeletedLines.withoutBase(added)
-                : base.deletedLines().addTo(added, results.ranOnBase());
+                : base.deletedLines().mergeInto(added, results.ranOnBase());
     }
 
     /** Runs the sample programs of the searches on the base, until each deleted line has run or no program is left. */
@@ -83,7 +83,7 @@ record CoverageStage(KernelPair pair) {
         if (base == null || !session.isUndecided(earlier)) {
             return earlier;
         }
-        BitSet missed = base.deletedLines().missed(earlier.ranOnBase());
+        BitSet missed = base.deletedLines().instructionsNotRun(earlier.ranOnBase());
         boolean couldChangeVerdict =
                 !missed.isEmpty() && !hasEnoughCoverage(earlier) && hasEnoughCoverage(earlier.plusRanOnBase(missed));
         if (!couldChangeVerdict) {

@@ -80,8 +80,8 @@ record KernelPair(
 
     /** The guest of the patched kernel, set up to record which changed instructions and branches run. */
     private static VmConfig patchedVm(Session session, PatchCoverage coverage) {
-        BitSet changedCode = (BitSet) coverage.changedCode().clone();
-        changedCode.or(coverage.branches(session.kernels().stacks()));
+        BitSet changedCode = (BitSet) coverage.changedInstructions().clone();
+        changedCode.or(coverage.changedBranches(session.kernels().stacks()));
         return session.vm(session.kernels().patched()).withChangedCode(changedCode);
     }
 

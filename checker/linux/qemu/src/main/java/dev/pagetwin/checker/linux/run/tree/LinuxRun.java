@@ -89,7 +89,7 @@ final class LinuxRun {
             return tests.isEmpty() ? reportWithoutBoot(coverage) : run(tests);
         }
         // Tell the user if changed lines depend on a page table layout that this kernel does not use.
-        coverage.layouts().forEach(note -> summary.line(Topic.LAYOUT, note));
+        coverage.pageTableLayoutAdvice().forEach(note -> summary.line(Topic.LAYOUT, note));
 
         KernelPair pair = KernelPair.bootForSearch(session, coverage, guests);
         CoverageStage coverageStage = new CoverageStage(pair);
@@ -169,11 +169,11 @@ final class LinuxRun {
      */
     private boolean isWorthSearching(PatchCoverage coverage) {
         BitSet nothingExecuted = new BitSet();
-        CoverageReport lines = coverage.lines(nothingExecuted);
+        CoverageReport lines = coverage.measureLinesOnly(nothingExecuted);
         // A line that the compiler has optimised away was still compiled, and may have changed the behaviour.
-        boolean unbuilt = lines.nothingBuilt()
-                && !lines.optimisedAway()
-                && coverage.changedCode().isEmpty();
+        boolean unbuilt = lines.hasNoRunnableLine()
+                && !lines.hasLineOptimisedAway()
+                && coverage.changedInstructions().isEmpty();
         if (!coverage.changesCode()) {
             return false;
         }
@@ -188,7 +188,7 @@ final class LinuxRun {
         summary.line(Topic.KERNEL, "Linux " + kernels.patched().release() + ", not booted");
         return report(
                 modelFailures,
-                coverage.lines(new BitSet()),
+                coverage.measureLinesOnly(new BitSet()),
                 "no code changed; the series builds, and no search was needed");
     }
 

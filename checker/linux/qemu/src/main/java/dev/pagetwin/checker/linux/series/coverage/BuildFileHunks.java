@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import dev.pagetwin.checker.linux.series.coverage.HunkProbes.Site;
+import dev.pagetwin.checker.linux.series.coverage.HunkProbes.ProbedLine;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,16 +59,16 @@ final class BuildFileHunks {
                 && !change.after().isEmpty()) {
             // These languages are not built. The whole hunk gets a single line, as a deletion does.
             return HunkProbes.ofDeletion(
-                    change, hunk, new Site(Math.max(1, hunk.newStart()), Probe.FILE, /* folded= */ false));
+                    change, hunk, new ProbedLine(Math.max(1, hunk.newStart()), Probe.FILE_NOT_BUILT, /* folded= */ false));
         }
         if (!MAKEFILE.matcher(change.path()).matches()) {
             return HunkProbes.withoutCode(change, hunk);
         }
-        List<Site> sites = new ArrayList<>();
+        List<ProbedLine> sites = new ArrayList<>();
         for (int line = hunk.newFirst(); line <= hunk.newLast(); line++) {
             Probe probe = probeOfMakefileLine(after.get(line - 1), oldWords(hunk));
-            if (!probe.equals(Probe.NO_CODE)) {
-                sites.add(new Site(line, probe, /* folded= */ false));
+            if (!probe.equals(Probe.NOTHING_TO_RUN)) {
+                sites.add(new ProbedLine(line, probe, /* folded= */ false));
             }
         }
         return new HunkProbes(change, hunk, sites, /* deletion= */ false);
@@ -89,19 +89,19 @@ final class BuildFileHunks {
                 .map(match -> match.group())
                 .toList();
         if (namedObjects.isEmpty() && line.matches("(?i).*flags.*")) {
-            return compiledCode.files(path -> path.startsWith(directory));
+            return compiledCode.probeOfFiles(path -> path.startsWith(directory));
         }
         List<String> addedObjects =
                 namedObjects.stream().filter(name -> !oldWords.contains(name)).toList();
         List<String> counted = addedObjects.isEmpty() ? namedObjects : addedObjects;
-        return Probe.any(counted.stream().map(name -> probeOfObject(directory, name)));
+        return Probe.union(counted.stream().map(name -> probeOfObject(directory, name)));
     }
 
     /** The code behind a name such as {@code rmap.o}, {@code CFLAGS_rmap.o} or {@code damon/}. */
     private Probe probeOfObject(String directory, String name) {
         // Both rmap.o and CFLAGS_rmap.o become "rmap.", which rmap.c and rmap.S start with.
         String stem = directory + name.replaceFirst("^[A-Z_]+_", "").replaceFirst("o$", "");
-        return compiledCode.files(path -> path.startsWith(stem));
+        return compiledCode.probeOfFiles(path -> path.startsWith(stem));
     }
 
     private boolean changesWords(Series.Hunk hunk) {

@@ -32,7 +32,7 @@ final class ChangedConditions {
 
     /** Adds a changed line, if it belongs to a condition. */
     void add(String path, int line) {
-        SourceFile file = tree.file(path);
+        SourceFile file = tree.patchedFile(path);
         for (int index : file.on(line, line).toArray()) {
             Unit unit = file.units().get(index);
             if (unit.is(Unit.Kind.CONTROL) || !Collections.disjoint(unit.words(), OPERATORS)) {
@@ -64,7 +64,7 @@ final class ChangedConditions {
     private boolean hasAssertion(SourceLine place) {
         String path = place.path();
         int line = place.number();
-        return tree.inputs().contains(path)
-                && tree.file(path).words(line, line).stream().anyMatch(ASSERTION.asMatchPredicate());
+        return tree.compiledPaths().contains(path)
+                && tree.patchedFile(path).words(line, line).stream().anyMatch(ASSERTION.asMatchPredicate());
     }
 }

@@ -31,7 +31,7 @@ public record ChangedLine(String path, int number, String function, Status statu
         }
     }
 
-    SourceLine place() {
+    SourceLine sourceLine() {
         return new SourceLine(path, number);
     }
 
@@ -54,12 +54,12 @@ public record ChangedLine(String path, int number, String function, Status statu
     }
 
     /** The path, marked if the line is one of the base. */
-    String file() {
+    String fileLabel() {
         return (deleted ? "deleted " : "") + path;
     }
 
     /** Whether the line is among those that should run. */
-    public boolean counts() {
+    public boolean isExpectedToRun() {
         return status != Status.FOLDED && status != Status.EXEMPT;
     }
 
@@ -74,6 +74,6 @@ public record ChangedLine(String path, int number, String function, Status statu
             ranges.add(first == last ? Integer.toString(first) : first + "-" + last);
             first = numbers.nextSetBit(last + 1);
         }
-        return lines.get(0).file() + ":" + String.join(",", ranges);
+        return lines.get(0).fileLabel() + ":" + String.join(",", ranges);
     }
 }

@@ -23,51 +23,51 @@ final class CompiledCode {
     }
 
     /** Returns the instructions that the line table lists for a range of lines. */
-    Probe ownCode(String path, int first, int last) {
+    Probe probeOfLines(String path, int first, int last) {
         return Probe.of(table.instructions(path, first, last));
     }
 
-    /** Returns all instructions of the files whose paths match, or {@link Probe#FILE} if none was compiled. */
-    Probe files(Predicate<String> paths) {
-        if (tree.inputs().stream().noneMatch(paths)) {
-            return Probe.FILE;
+    /** Returns all instructions of the files whose paths match, or {@link Probe#FILE_NOT_BUILT} if none was compiled. */
+    Probe probeOfFiles(Predicate<String> paths) {
+        if (tree.compiledPaths().stream().noneMatch(paths)) {
+            return Probe.FILE_NOT_BUILT;
         }
-        return Probe.any(table.paths().stream().filter(paths).map(path -> ownCode(path, 1, Integer.MAX_VALUE)));
+        return Probe.union(table.paths().stream().filter(paths).map(path -> probeOfLines(path, 1, Integer.MAX_VALUE)));
     }
 
     /** Whether the compiler may have seen a line. */
     boolean isCompiled(SourceFile file, int line) {
-        return tree.inputs().contains(file.path()) && !isLeftOut(file, line);
+        return tree.compiledPaths().contains(file.path()) && !isLeftOut(file, line);
     }
 
     /** Whether a line is in an {@code #if} branch that the preprocessor has left out. */
     boolean isLeftOut(SourceFile file, int line) {
-        return conditionals(file).excludes(line);
+        return conditionals(file).isLeftOut(line);
     }
 
     /** Returns an empty probe that carries the reason why the preprocessor has left out a line. */
     Probe whyLeftOut(SourceFile file, int line) {
-        return conditionals(file).absence(line);
+        return conditionals(file).probeOfLeftOutLine(line);
     }
 
     /** Whether a line is certainly compiled if the witness is compiled: no {@code #if} can drop the line alone. */
-    boolean provesCompiled(SourceFile file, Unit witness, int line) {
-        return conditionals(file).builtWith(line, witness.first());
+    boolean isCompiledWhenever(SourceFile file, Unit witness, int line) {
+        return conditionals(file).isCompiledWhenever(line, witness.first());
     }
 
     /**
      * Whether it is unknown if a definition was compiled. For example, both branches of an {@code #if} define the same
      * macro, and the condition of the {@code #if} cannot be evaluated.
      */
-    boolean isAmbiguous(SourceFile file, Unit unit) {
+    boolean isAmbiguousDefinition(SourceFile file, Unit unit) {
         return file.units().stream()
                 .anyMatch(other -> other.name().equals(unit.name())
                         && !isLeftOut(file, other.first())
-                        && !provesCompiled(file, other, unit.first()));
+                        && !isCompiledWhenever(file, other, unit.first()));
     }
 
     /** Returns the {@code #if} branches of a file, which tell the lines that the preprocessor has left out. */
     Conditionals conditionals(SourceFile file) {
-        return conditionalsByPath.computeIfAbsent(file.path(), unused -> Conditionals.of(file, table, tree.options()));
+        return conditionalsByPath.computeIfAbsent(file.path(), unused -> Conditionals.of(file, table, tree.enabledOptions()));
     }
 }

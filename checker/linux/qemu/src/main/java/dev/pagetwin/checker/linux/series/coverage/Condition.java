@@ -45,7 +45,7 @@ public record Condition(String path, int line, String text, Set<String> names) {
     }
 
     boolean tests(Knob knob) {
-        return !Collections.disjoint(knob.state(), names);
+        return !Collections.disjoint(knob.stateNames(), names);
     }
 
     @Override

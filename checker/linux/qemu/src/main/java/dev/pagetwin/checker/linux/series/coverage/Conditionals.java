@@ -32,7 +32,7 @@ record Conditionals(List<Arm> arms) {
 
     static Conditionals of(SourceFile file, LineTable table, Set<String> options) {
         List<Arm> arms = new ArrayList<>();
-        BitSet code = table.lines(file.path());
+        BitSet code = table.linesWithCode(file.path());
         for (IfSection section : IfSection.in(file)) {
             arms.addAll(arms(section, code, options));
         }
@@ -82,7 +82,7 @@ record Conditionals(List<Arm> arms) {
     }
 
     /** Whether the place just before this line was left out. */
-    boolean excludes(int line) {
+    boolean isLeftOut(int line) {
         return outermostExcludingArm(line).isPresent();
     }
 
@@ -90,8 +90,8 @@ record Conditionals(List<Arm> arms) {
      * Explains why the place just before this line was left out. The result is a {@link Probe} with no instructions,
      * which only carries the reason. If nested arms are left out, the outermost arm gives the reason.
      */
-    Probe absence(int line) {
-        return outermostExcludingArm(line).map(arm -> Probe.absent(arm.whyLeftOut)).orElse(Probe.NO_CODE);
+    Probe probeOfLeftOutLine(int line) {
+        return outermostExcludingArm(line).map(arm -> Probe.withoutInstructions(arm.whyLeftOut)).orElse(Probe.NOTHING_TO_RUN);
     }
 
     private Optional<Arm> outermostExcludingArm(int line) {
@@ -104,7 +104,7 @@ record Conditionals(List<Arm> arms) {
      * Whether {@code line} is certainly compiled, given that the line {@code witness} is compiled. That holds if each
      * arm around {@code line} is known to be built, or contains {@code witness} too.
      */
-    boolean builtWith(int line, int witness) {
+    boolean isCompiledWhenever(int line, int witness) {
         return arms.stream().allMatch(arm -> arm.isBuilt == Truth.YES || !arm.contains(line) || arm.contains(witness));
     }
 }

@@ -31,17 +31,17 @@ public record CoverageGate(int failUnder) {
         Set<ChangedLine> guarded = Set.copyOf(report.linesBehindKnobs());
         List<HunkCoverage> unguardedHunks =
                 report.hunks().stream().map(hunk -> hunk.without(guarded)).toList();
-        CoverageReport unguardedReport = report.with(unguardedHunks, /* moreGaps= */ List.of());
-        boolean fallsShort = shortfall(unguardedReport) != null;
+        CoverageReport unguardedReport = report.withHunks(unguardedHunks, /* moreGaps= */ List.of());
+        boolean fallsShort = whyTooLow(unguardedReport) != null;
         return fallsShort && !unguardedReport.gaps().isEmpty();
     }
 
     /** Why the coverage is too low for a pass, or null if it is enough. */
-    public @Nullable String shortfall(CoverageReport report) {
+    public @Nullable String whyTooLow(CoverageReport report) {
         if (failUnder == 0 || report.lines().isEmpty()) {
             return null;
         }
-        if (report.nothingBuilt()) {
+        if (report.hasNoRunnableLine()) {
             return whyNothingCanRun(report);
         }
         List<Knob> knobs = report.guardingKnobs();
@@ -58,11 +58,11 @@ public record CoverageGate(int failUnder) {
         if (!functions.isEmpty()) {
             return functions.size() + " changed functions never ran";
         }
-        if (report.counted() == 0) {
+        if (report.linesExpectedToRun() == 0) {
             // The compiler has merged every changed line into other code, so none has an instruction of its own.
             return "cannot tell whether the changed lines ran: the compiler folded them";
         }
-        boolean reachesPercentage = 100L * report.count(Status.RAN) >= (long) failUnder * report.counted();
+        boolean reachesPercentage = 100L * report.count(Status.RAN) >= (long) failUnder * report.linesExpectedToRun();
         return reachesPercentage ? null : "only " + report.linesRan() + ", less than " + failUnder + "%";
     }
 
@@ -71,7 +71,7 @@ public record CoverageGate(int failUnder) {
      * the reasons is the kernel without the series, on which deleted lines must run.
      */
     private static String whyNothingCanRun(CoverageReport report) {
-        if (report.optimisedAway()) {
+        if (report.hasLineOptimisedAway()) {
             return "cannot tell whether the changed lines ran: the compiler removed or merged them";
         }
         if (report.lines().stream().anyMatch(line -> line.reason().kind() == Reason.Kind.NO_BASE)) {
@@ -107,6 +107,6 @@ public record CoverageGate(int failUnder) {
         // The condition is new or changed if its line is among the lines that the series adds.
         SourceLine place = new SourceLine(condition.path(), condition.line());
         return report.lines().stream()
-                .anyMatch(line -> !line.deleted() && line.place().equals(place));
+                .anyMatch(line -> !line.deleted() && line.sourceLine().equals(place));
     }
 }

@@ -16,9 +16,9 @@ record CoverageJson(
         List<HunkJson> hunks) {
     static CoverageJson of(CoverageReport report) {
         return new CoverageJson(
-                report.counted(),
+                report.linesExpectedToRun(),
                 report.count(ChangedLine.Status.RAN),
-                report.functions(line -> true).stream().map(FunctionJson::of).toList(),
+                report.linesByFunction(line -> true).stream().map(FunctionJson::of).toList(),
                 report.gaps().stream().map(GapJson::of).toList(),
                 report.knobs().stream().map(KnobJson::of).toList(),
                 report.hunks().stream().map(HunkJson::of).toList());
@@ -31,7 +31,7 @@ record CoverageJson(
                     first.path(),
                     first.number(),
                     first.function(),
-                    lines.stream().filter(ChangedLine::counts).count(),
+                    lines.stream().filter(ChangedLine::isExpectedToRun).count(),
                     lines.stream().filter(ChangedLine::ran).count());
         }
     }

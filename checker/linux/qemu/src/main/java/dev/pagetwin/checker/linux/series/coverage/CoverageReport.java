@@ -32,7 +32,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     private static final int MAX_FUNCTIONS_WITH_LINES = 3;
 
     /** Returns a copy with other hunks and with further gaps. Each gap keeps only the lines that the new hunks have. */
-    CoverageReport with(List<HunkCoverage> newHunks, List<Gap> moreGaps) {
+    CoverageReport withHunks(List<HunkCoverage> newHunks, List<Gap> moreGaps) {
         Set<ChangedLine> keptLines = new HashSet<>();
         newHunks.forEach(hunk -> keptLines.addAll(hunk.lines()));
         List<Gap> keptGaps = new ArrayList<>();
@@ -55,20 +55,20 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     }
 
     /** Returns the number of changed lines that are expected to run, on which the percentage is based. */
-    public int counted() {
-        return (int) lines().stream().filter(ChangedLine::counts).count();
+    public int linesExpectedToRun() {
+        return (int) lines().stream().filter(ChangedLine::isExpectedToRun).count();
     }
 
     /**
      * Whether some changed line was compiled, but has no instruction of its own. The line may still have changed the
      * kernel's behaviour.
      */
-    public boolean optimisedAway() {
+    public boolean hasLineOptimisedAway() {
         return lines().stream().anyMatch(line -> line.reason().kind() == Reason.Kind.OPTIMISED);
     }
 
     /** Whether there are changed lines, and each is either not built or exempt because the guest cannot reach it. */
-    public boolean nothingBuilt() {
+    public boolean hasNoRunnableLine() {
         return !lines().isEmpty() && count(Status.NOT_BUILT) + count(Status.EXEMPT) == lines().size();
     }
 
@@ -100,15 +100,15 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
 
     /** The count in words, such as {@code 14 of 16 changed lines ran}. */
     public String linesRan() {
-        if (counted() == 0) {
+        if (linesExpectedToRun() == 0) {
             return lines().isEmpty() ? "no executable line changed" : "no changed line is known to have run";
         }
-        return String.format(Locale.ROOT, "%,d of %s ran", count(Status.RAN), Phrases.count(counted(), "changed line"));
+        return String.format(Locale.ROOT, "%,d of %s ran", count(Status.RAN), Phrases.count(linesExpectedToRun(), "changed line"));
     }
 
     /** Returns one line such as {@code 14 of 16 changed lines ran, in 2 of 3 functions}. */
     public String summary() {
-        Collection<List<ChangedLine>> functions = functions(ChangedLine::counts);
+        Collection<List<ChangedLine>> functions = linesByFunction(ChangedLine::isExpectedToRun);
         long functionsRun = functions.stream()
                 .filter(lines -> lines.stream().anyMatch(ChangedLine::ran))
                 .count();
@@ -137,7 +137,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
             String reason = status == Status.FOLDED
                     ? status.text()
                     : lines.get(0).reason().text();
-            String locations = group(lines, ChangedLine::file).stream()
+            String locations = group(lines, ChangedLine::fileLabel).stream()
                     .map(ChangedLine::location)
                     .collect(Collectors.joining(", "));
             places.add(reason + ": " + locations);
@@ -158,8 +158,8 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
      */
     public String functionsThatRan() {
         Collection<List<ChangedLine>> linesByFunctionOrFile =
-                group(ChangedLine::ran, line -> line.file() + ":" + line.function());
-        Collection<List<ChangedLine>> functions = functions(ChangedLine::ran);
+                group(ChangedLine::ran, line -> line.fileLabel() + ":" + line.function());
+        Collection<List<ChangedLine>> functions = linesByFunction(ChangedLine::ran);
         if (linesByFunctionOrFile.size() <= MAX_FUNCTIONS_WITH_LINES || functions.isEmpty()) {
             return linesByFunctionOrFile.stream()
                     .map(CoverageReport::locationInFunction)
@@ -182,7 +182,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         Map<String, Map<Integer, Boolean>> files = new LinkedHashMap<>();
         for (HunkCoverage hunk : hunks) {
             for (ChangedLine line : hunk.lines()) {
-                if (line.counts()) {
+                if (line.isExpectedToRun()) {
                     // A deleted line has no number in the patched file, so it is reported at its hunk's line.
                     int number = line.deleted() ? hunk.line() : line.number();
                     files.computeIfAbsent(line.path(), path -> new TreeMap<>())
@@ -206,7 +206,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     }
 
     /** The matching lines inside functions, grouped by function. */
-    Collection<List<ChangedLine>> functions(Predicate<ChangedLine> filter) {
+    Collection<List<ChangedLine>> linesByFunction(Predicate<ChangedLine> filter) {
         return group(filter.and(line -> !line.function().isEmpty()), line -> line.path() + ":" + line.function());
     }
 

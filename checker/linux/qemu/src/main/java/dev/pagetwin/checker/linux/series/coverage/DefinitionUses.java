@@ -45,10 +45,10 @@ final class DefinitionUses {
         String key = file.path() + ":" + name;
         // Return the cached probe if there is one. Give up on a nameless definition, and on too long a chain.
         if (name.isEmpty() || usesByDefinition.containsKey(key) || nestingDepth == MAX_NESTING) {
-            return usesByDefinition.getOrDefault(key, Probe.NO_CODE);
+            return usesByDefinition.getOrDefault(key, Probe.NOTHING_TO_RUN);
         }
         // This placeholder ends the recursion if definitions refer to each other.
-        usesByDefinition.put(key, Probe.NO_CODE);
+        usesByDefinition.put(key, Probe.NOTHING_TO_RUN);
         nestingDepth++;
         List<Probe> found = findUses(file, definition, probes);
         nestingDepth--;
@@ -56,9 +56,9 @@ final class DefinitionUses {
             // If no use has instructions, the union below yields this probe in place of NO_CODE. So an unused macro
             // with parameters is reported, while an unused constant is ignored. pr_fmt is an exception, because files
             // define it for the printk macros and never name it again.
-            found.add(Probe.OPTIMISED);
+            found.add(Probe.OPTIMISED_AWAY);
         }
-        Probe probe = Probe.any(found.stream());
+        Probe probe = Probe.union(found.stream());
         usesByDefinition.put(key, probe);
         return probe;
     }
@@ -70,7 +70,7 @@ final class DefinitionUses {
         boolean isGlobalVariable = !words.contains("static") && words.contains("=") && words.contains(";");
         boolean isVisibleElsewhere = definingFile.path().endsWith(".h") || isGlobalVariable;
         // The deeper the chain of definitions, the fewer files are searched, which bounds the total work.
-        List<SourceFile> users = isVisibleElsewhere ? tree.mentioning(name, MAX_FILES / nestingDepth) : List.of(definingFile);
+        List<SourceFile> users = isVisibleElsewhere ? tree.filesMentioning(name, MAX_FILES / nestingDepth) : List.of(definingFile);
         List<Probe> found = new ArrayList<>();
         for (SourceFile user : users) {
             // In a file with its own definition of the name, the name means something else.

@@ -19,7 +19,7 @@ import java.util.Set;
  *   <li>The series is reversed, so that its deleted lines become added lines of the base, which a {@link PatchCoverage}
  *       can measure.
  *   <li>{@link #run} runs test programs on the base, until those lines have run.
- *   <li>{@link #addTo} puts the result into the report of the patched kernel.
+ *   <li>{@link #mergeInto} puts the result into the report of the patched kernel.
  * </ol>
  */
 public final class DeletedLines {
@@ -42,15 +42,15 @@ public final class DeletedLines {
         this.reversedSeries = reversedSeries;
         // Only the lines matter here, and not whether they ran, so an empty set of executed instructions is passed.
         // Both lists have the same hunks in the same order.
-        List<HunkCoverage> newHunks = patched.lines(new BitSet()).hunks();
-        List<HunkCoverage> oldHunks = reversedSeries.lines(new BitSet()).hunks();
+        List<HunkCoverage> newHunks = patched.measureLinesOnly(new BitSet()).hunks();
+        List<HunkCoverage> oldHunks = reversedSeries.measureLinesOnly(new BitSet()).hunks();
         for (int i = 0; i < newHunks.size(); i++) {
             // Rewritten lines are measured in the patched kernel. The lines of a removed function are left out too,
             // because the deleted calls to it are measured.
             if (losesCode(oldHunks.get(i), newHunks.get(i))) {
                 requiredLines.addAll(oldHunks.get(i).lines().stream()
                         .filter(patched::hasFunctionOf)
-                        .map(ChangedLine::place)
+                        .map(ChangedLine::sourceLine)
                         .toList());
             }
         }
@@ -58,19 +58,19 @@ public final class DeletedLines {
 
     /** Whether a hunk removes code: it has code in the base, and less or none in the patched kernel. */
     private static boolean losesCode(HunkCoverage before, HunkCoverage after) {
-        return !before.deletion()
-                && (after.deletion() || before.lines().size() > after.lines().size());
+        return !before.onlyDeletes()
+                && (after.onlyDeletes() || before.lines().size() > after.lines().size());
     }
 
     /** The instructions of the deleted lines that have not run, given the instructions that the base has run. */
-    public BitSet missed(BitSet executed) {
+    public BitSet instructionsNotRun(BitSet executed) {
         return requiredLines.isEmpty() ? new BitSet() : missedIn(reversedSeries.measure(executed));
     }
 
     /** Returns the instructions of the deleted lines that never ran according to a report on the base. */
     private BitSet missedIn(CoverageReport ofBase) {
         return reversedSeries.instructions(ofBase.lines().stream()
-                .filter(line -> line.status() == Status.NEVER_RAN && requiredLines.contains(line.place()))
+                .filter(line -> line.status() == Status.NEVER_RAN && requiredLines.contains(line.sourceLine()))
                 .toList());
     }
 
@@ -93,7 +93,7 @@ public final class DeletedLines {
         base.boot(executed);
         // Start with the fast measurement. The full measurement also exempts unreachable lines, but it takes longer
         // than running the first few programs. Those programs usually run all the lines anyway.
-        BitSet missed = missedIn(reversedSeries.lines(executed));
+        BitSet missed = missedIn(reversedSeries.measureLinesOnly(executed));
         for (int i = 0; i < programs.size(); i++) {
             if (missed.isEmpty() || context.stop().shouldStop()) {
                 break;
@@ -102,7 +102,7 @@ public final class DeletedLines {
             base.run(programs.get(i), executed);
             // Measure again only if the program has run one of the missing instructions.
             if (missed.intersects(executed)) {
-                missed = missed(executed);
+                missed = instructionsNotRun(executed);
             }
         }
         interrupted = context.stop().shouldStop() && !missed.isEmpty();
@@ -114,7 +114,7 @@ public final class DeletedLines {
      *
      * @param executed the instructions that the base has run
      */
-    public CoverageReport addTo(CoverageReport report, BitSet executed) {
+    public CoverageReport mergeInto(CoverageReport report, BitSet executed) {
         if (requiredLines.isEmpty() || interrupted) {
             return report;
         }
@@ -124,20 +124,20 @@ public final class DeletedLines {
             HunkCoverage hunk = report.hunks().get(i);
             HunkCoverage oldHunk = ofBase.hunks().get(i);
             // If the reversed hunk only deletes, the series' hunk only adds, and has no deleted lines.
-            hunks.add(oldHunk.deletion() ? hunk : hunk.withDeleted(countedAsDeleted(oldHunk.lines())));
+            hunks.add(oldHunk.onlyDeletes() ? hunk : hunk.withDeleted(countedAsDeleted(oldHunk.lines())));
         }
         List<Gap> gaps = new ArrayList<>();
         for (Gap gap : ofBase.gaps()) {
             gaps.add(new Gap(
                     countedAsDeleted(gap.lines()), gap.wholeFunction(), gap.condition(), /* knobs= */ List.of()));
         }
-        return report.with(hunks, gaps);
+        return report.withHunks(hunks, gaps);
     }
 
     /** Filters lines of the base down to the {@link #requiredLines}, and marks them as deleted. */
     private List<ChangedLine> countedAsDeleted(List<ChangedLine> lines) {
         return lines.stream()
-                .filter(line -> requiredLines.contains(line.place()))
+                .filter(line -> requiredLines.contains(line.sourceLine()))
                 .map(ChangedLine::asDeleted)
                 .toList();
     }
@@ -146,9 +146,9 @@ public final class DeletedLines {
     public static CoverageReport withoutBase(CoverageReport report) {
         List<HunkCoverage> hunks = new ArrayList<>();
         for (HunkCoverage hunk : report.hunks()) {
-            hunks.add(hunk.deletion() ? hunk.map(DeletedLines::markUntestedWithoutBase) : hunk);
+            hunks.add(hunk.onlyDeletes() ? hunk.mapLines(DeletedLines::markUntestedWithoutBase) : hunk);
         }
-        return report.with(hunks, /* moreGaps= */ List.of());
+        return report.withHunks(hunks, /* moreGaps= */ List.of());
     }
 
     /** Marks a line that stood in for deleted statements as not run, for lack of a base. */

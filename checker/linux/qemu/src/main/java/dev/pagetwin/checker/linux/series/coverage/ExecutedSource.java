@@ -14,12 +14,12 @@ import java.util.Set;
  */
 record ExecutedSource(LineTable table, BitSet executed) {
     /** Whether any instruction of a function ran. */
-    boolean entered(SourceFunction function) {
-        return ran(function.path(), function.first(), function.last());
+    boolean wasEntered(SourceFunction function) {
+        return anyLineRan(function.path(), function.first(), function.last());
     }
 
     /** Whether any instruction of the lines {@code first} to {@code last} ran. */
-    boolean ran(String path, int first, int last) {
+    boolean anyLineRan(String path, int first, int last) {
         return table.instructions(path, first, last).stream().anyMatch(executed::get);
     }
 
@@ -30,7 +30,7 @@ record ExecutedSource(LineTable table, BitSet executed) {
     boolean mayHaveRun(SourceFunction function, Unit unit) {
         Set<Integer> instructions = table.instructions(function.path(), unit.first(), unit.last());
         return instructions.isEmpty()
-                ? entered(function)
+                ? wasEntered(function)
                 : instructions.stream().anyMatch(executed::get);
     }
 }

@@ -40,12 +40,12 @@ final class ExecutorSource {
     private ExecutorSource() {}
 
     /** Whether the executor makes the system call with this number. */
-    static boolean makes(int systemCall) {
+    static boolean makesSystemCall(int systemCall) {
         return NUMBERS.contains(Integer.toString(systemCall));
     }
 
     /** Whether the executor may open a file of this name, in any directory. */
-    static boolean opens(String name) {
+    static boolean mayOpenFile(String name) {
         return NAMES.matcher(name.replaceFirst(".*/", "")).matches();
     }
 

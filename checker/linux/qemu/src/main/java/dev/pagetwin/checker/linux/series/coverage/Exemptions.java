@@ -44,13 +44,13 @@ record Exemptions(PatchedTree tree, List<HunkProbes> hunks, Reachability reachab
         }
         String name = function.name();
         List<String> paths = hunks.stream()
-                .filter(HunkProbes::inSource)
+                .filter(HunkProbes::isInCOrAssembly)
                 .map(HunkProbes::path)
                 .distinct()
                 .toList();
         for (String path : paths) {
-            boolean existedBefore = tree.before(path).words().contains(name);
-            if (existedBefore || tree.file(path).units().stream().anyMatch(unit -> Reachability.uses(unit, name))) {
+            boolean existedBefore = tree.unpatchedFile(path).words().contains(name);
+            if (existedBefore || tree.patchedFile(path).units().stream().anyMatch(unit -> Reachability.usesName(unit, name))) {
                 return false;
             }
         }

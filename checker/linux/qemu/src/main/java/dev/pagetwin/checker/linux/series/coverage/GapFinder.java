@@ -101,7 +101,7 @@ final class GapFinder {
     private boolean functionNeverRan(ChangedLine line) {
         SourceFunction function = functionOf(line).orElse(null);
         return function != null
-                && !executedSource.entered(function)
+                && !executedSource.wasEntered(function)
                 && !table.instructions(function).isEmpty();
     }
 
@@ -113,7 +113,7 @@ final class GapFinder {
         List<Knob> guards = new ArrayList<>();
         for (Knob knob : unsetKnobs) {
             boolean inHandler =
-                    knob.path().equals(line.path()) && knob.writers().contains(line.function());
+                    knob.path().equals(line.path()) && knob.writeHandlers().contains(line.function());
             if (last == null ? inHandler : last.tests(knob)) {
                 guards.add(knob);
             }
@@ -125,7 +125,7 @@ final class GapFinder {
     private @Nullable Condition lastCondition(ChangedLine line) {
         Optional<Condition> condition = shortCircuitByKnob(line);
         if (condition.isEmpty()) {
-            condition = functionOf(line).flatMap(function -> conditions.before(function, line.number()));
+            condition = functionOf(line).flatMap(function -> conditions.lastConditionBefore(function, line.number()));
         }
         return condition.orElse(null);
     }
@@ -136,12 +136,12 @@ final class GapFinder {
      */
     private Optional<Condition> shortCircuitByKnob(ChangedLine line) {
         Set<String> knobVariables = new HashSet<>();
-        unsetKnobs.forEach(knob -> knobVariables.addAll(knob.state()));
+        unsetKnobs.forEach(knob -> knobVariables.addAll(knob.stateNames()));
         if (knobVariables.isEmpty()) {
             return Optional.empty();
         }
         ShortCircuits shortCircuits = new ShortCircuits(tree, executedSource);
-        return functionOf(line).flatMap(function -> shortCircuits.shortCircuit(function, line.number(), knobVariables));
+        return functionOf(line).flatMap(function -> shortCircuits.conditionThatMaySkip(function, line.number(), knobVariables));
     }
 
     private Optional<SourceFunction> functionOf(ChangedLine line) {

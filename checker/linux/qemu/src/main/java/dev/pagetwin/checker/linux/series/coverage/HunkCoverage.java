@@ -13,12 +13,12 @@ import java.util.function.UnaryOperator;
  * The measured status of each line that counts in one hunk.
  *
  * @param lines the added lines, then those that are {@link ChangedLine#deleted}; empty if it changes no executable code
- * @param deletion whether the hunk only deletes code. Until the deleted lines are measured on the base (see
+ * @param onlyDeletes whether the hunk only deletes code. Until the deleted lines are measured on the base (see
  *     {@link DeletedLines}), {@code lines} then holds one surrounding line that stands in for them.
  */
-public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<ChangedLine> lines, boolean deletion) {
-    HunkCoverage map(UnaryOperator<ChangedLine> change) {
-        return new HunkCoverage(file, hunk, lines.stream().map(change).toList(), deletion);
+public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<ChangedLine> lines, boolean onlyDeletes) {
+    HunkCoverage mapLines(UnaryOperator<ChangedLine> change) {
+        return new HunkCoverage(file, hunk, lines.stream().map(change).toList(), onlyDeletes);
     }
 
     HunkCoverage without(Set<ChangedLine> dropped) {
@@ -26,7 +26,7 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
                 file,
                 hunk,
                 lines.stream().filter(line -> !dropped.contains(line)).toList(),
-                deletion);
+                onlyDeletes);
     }
 
     /** Adds measured lines of the base. They replace the code that stood in for a deletion. */
@@ -34,9 +34,9 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
         if (deleted.isEmpty()) {
             return this;
         }
-        List<ChangedLine> combined = new ArrayList<>(deletion ? List.of() : lines);
+        List<ChangedLine> combined = new ArrayList<>(onlyDeletes ? List.of() : lines);
         combined.addAll(deleted);
-        return new HunkCoverage(file, hunk, combined, deletion);
+        return new HunkCoverage(file, hunk, combined, onlyDeletes);
     }
 
     /**
@@ -73,9 +73,9 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
         if (lines.isEmpty()) {
             return "no executable code";
         }
-        boolean onlySurroundingCode = deletion && !lines.get(0).deleted();
+        boolean onlySurroundingCode = onlyDeletes && !lines.get(0).deleted();
         if (count(Status.RAN) > 0) {
-            long counted = lines.stream().filter(ChangedLine::counts).count();
+            long counted = lines.stream().filter(ChangedLine::isExpectedToRun).count();
             return onlySurroundingCode
                     ? "surrounding code ran"
                     : count(Status.RAN) + " of " + Phrases.count(counted, "line") + " ran";

@@ -7,24 +7,24 @@ import java.util.List;
 /**
  * The lines of one hunk that count for coverage, each with the instructions that would show that it ran.
  *
- * @param deletion whether the hunk only deletes code. Its only line is then the remaining code next to the deletion.
+ * @param onlyDeletes whether the hunk only deletes code. Its only line is then the remaining code next to the deletion.
  */
-record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<Site> sites, boolean deletion) {
+record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<ProbedLine> lines, boolean onlyDeletes) {
     /**
      * A changed line that counts for coverage, and its {@link Probe}.
      *
      * @param folded whether the compiler made no instruction for the line. The probe is then nearby code, such as the
      *     line's condition, and shows only that the line may have run.
      */
-    record Site(int line, Probe probe, boolean folded) {}
+    record ProbedLine(int line, Probe probe, boolean folded) {}
 
     static HunkProbes withoutCode(Series.FileChange file, Series.Hunk hunk) {
         return new HunkProbes(file, hunk, List.of(), /* deletion= */ false);
     }
 
-    static HunkProbes ofDeletion(Series.FileChange file, Series.Hunk hunk, Site around) {
+    static HunkProbes ofDeletion(Series.FileChange file, Series.Hunk hunk, ProbedLine around) {
         return new HunkProbes(
-                file, hunk, around.probe.equals(Probe.NO_CODE) ? List.of() : List.of(around), /* deletion= */ true);
+                file, hunk, around.probe.equals(Probe.NOTHING_TO_RUN) ? List.of() : List.of(around), /* deletion= */ true);
     }
 
     String path() {
@@ -32,25 +32,25 @@ record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<Site> sites, bo
     }
 
     /** Whether the hunk is in C or assembly, and not in a build file. */
-    boolean inSource() {
+    boolean isInCOrAssembly() {
         return SourceFile.isSource(path());
     }
 
-    boolean addsSource() {
-        return inSource() && !deletion;
+    boolean addsCOrAssembly() {
+        return isInCOrAssembly() && !onlyDeletes;
     }
 
     /** The probe that runs if any line of the hunk does. */
-    Probe anyLine() {
-        return Probe.any(sites.stream().map(Site::probe));
+    Probe probeOfAllLines() {
+        return Probe.union(lines.stream().map(ProbedLine::probe));
     }
 
     /** Returns the probe that a changed line has in these hunks. */
     static Probe probeOfLine(List<HunkProbes> hunks, ChangedLine line) {
-        return Probe.any(hunks.stream()
+        return Probe.union(hunks.stream()
                 .filter(hunk -> hunk.path().equals(line.path()))
-                .flatMap(hunk -> hunk.sites().stream())
+                .flatMap(hunk -> hunk.lines().stream())
                 .filter(site -> site.line() == line.number())
-                .map(Site::probe));
+                .map(ProbedLine::probe));
     }
 }

@@ -8,11 +8,11 @@ import java.util.Set;
  * often does not run until the user sets it. {@link Knobs} finds them.
  *
  * @param name as its kind spells it, such as {@code zswap.enabled}
- * @param state the variables, static keys and accessors through which code tests it
- * @param writers the functions that run when it is set
+ * @param stateNames the variables, static keys and accessors through which code tests it
+ * @param writeHandlers the functions that run when it is set
  */
 public record Knob(
-        Kind kind, String name, String path, int line, boolean writable, Set<String> state, Set<String> writers) {
+        Kind kind, String name, String path, int line, boolean writable, Set<String> stateNames, Set<String> writeHandlers) {
     /** How a knob is declared. */
     public enum Kind {
         SYSFS("sysfs file"),

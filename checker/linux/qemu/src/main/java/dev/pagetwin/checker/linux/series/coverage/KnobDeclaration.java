@@ -39,7 +39,7 @@ record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
     private static final Pattern READ_ONLY = Pattern.compile("\\w+_RO|0[04]{3}|S_IRUGO");
 
     /** Every declaration in a file. */
-    static List<KnobDeclaration> in(SourceFile file) {
+    static List<KnobDeclaration> findAllIn(SourceFile file) {
         List<KnobDeclaration> found = new ArrayList<>();
         List<Token> tokens = file.tokens();
         for (int i = 0; i + 2 < tokens.size(); i++) {
@@ -134,7 +134,7 @@ record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
      * {@code x_fops} also stands for {@code x_show} and {@code x_write}, and a sysfs file {@code x} has the handlers
      * {@code x_show} and {@code x_store}.
      */
-    boolean names(String handler) {
+    boolean hasHandler(String handler) {
         return words.contains(handler)
                 || words.contains(handler.replaceFirst("_(show|write)$", "_fops"))
                 || sysfsHandlers().contains(handler);

@@ -67,9 +67,9 @@ final class KnobState {
      * names that it defines after the series to {@link #newNames}.
      */
     private void collectNames(String path) {
-        SourceFile file = tree.file(path);
+        SourceFile file = tree.patchedFile(path);
         files.add(file);
-        oldNames.addAll(Unit.names(tree.before(path).words()));
+        oldNames.addAll(Unit.names(tree.unpatchedFile(path).words()));
         for (Unit unit : file.units()) {
             if (unit.is(Unit.Kind.DEFINITION)) {
                 newNames.add(unit.name());

@@ -60,8 +60,8 @@ final class Knobs {
         Set<String> removed = knobs.removedBy(changes);
         List<Knob> added = new ArrayList<>();
         for (Series.FileChange change : changes) {
-            SourceFile file = tree.file(change.path());
-            for (KnobDeclaration declaration : KnobDeclaration.in(file)) {
+            SourceFile file = tree.patchedFile(change.path());
+            for (KnobDeclaration declaration : KnobDeclaration.findAllIn(file)) {
                 int line = declaration.line();
                 boolean inHunk =
                         change.hunks().stream().anyMatch(hunk -> hunk.newFirst() <= line && line <= hunk.newLast());
@@ -79,7 +79,7 @@ final class Knobs {
     private Set<String> removedBy(List<Series.FileChange> changes) {
         Set<String> names = new HashSet<>();
         for (Series.FileChange change : changes) {
-            for (KnobDeclaration declaration : KnobDeclaration.in(tree.before(change.path()))) {
+            for (KnobDeclaration declaration : KnobDeclaration.findAllIn(tree.unpatchedFile(change.path()))) {
                 int line = declaration.line();
                 if (change.hunks().stream().anyMatch(hunk -> hunk.oldFirst() <= line && line <= hunk.oldLast())) {
                     names.add(declaration.name());

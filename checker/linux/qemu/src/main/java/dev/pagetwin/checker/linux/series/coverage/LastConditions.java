@@ -48,14 +48,14 @@ final class LastConditions {
     }
 
     /** Returns the last condition that ran on the way to a line that did not run. Empty if no condition is found. */
-    Optional<Condition> before(SourceFunction function, int line) {
+    Optional<Condition> lastConditionBefore(SourceFunction function, int line) {
         List<Unit> units = function.units();
         // The first unit that ends on or after the line, apart from closing braces.
         int index = IntStream.range(0, units.size())
                 .filter(i -> units.get(i).last() >= line && !units.get(i).is(Kind.CLOSE))
                 .findFirst()
                 .orElse(units.size() - 1);
-        return executed.entered(function) ? searchBackwards(function, index, new HashSet<>()) : lastConditionBeforeCalls(function);
+        return executed.wasEntered(function) ? searchBackwards(function, index, new HashSet<>()) : lastConditionBeforeCalls(function);
     }
 
     /**
@@ -98,7 +98,7 @@ final class LastConditions {
                 }
                 boolean canBypass = enclosesStart || (!inEarlierBranch && jumpsAway(units, i, depth));
                 // The body of a "do" loop always runs.
-                if (canBypass && !firstWord.equals("do") && executed.ran(function.path(), unit.first(), unit.last())) {
+                if (canBypass && !firstWord.equals("do") && executed.anyLineRan(function.path(), unit.first(), unit.last())) {
                     return Optional.of(Condition.of(tree, function, unit));
                 }
                 if (enclosesStart) {
@@ -165,10 +165,10 @@ final class LastConditions {
                 }
                 // If the call is in a condition that ran, an earlier operand of that condition must have skipped the
                 // call.
-                if (call.is(Kind.CONTROL) && executed.ran(caller.path(), call.first(), call.last())) {
+                if (call.is(Kind.CONTROL) && executed.anyLineRan(caller.path(), call.first(), call.last())) {
                     return Optional.of(Condition.of(tree, caller, call));
                 }
-                Optional<Condition> earlier = before(caller, call.first());
+                Optional<Condition> earlier = lastConditionBefore(caller, call.first());
                 if (earlier.isPresent()) {
                     return earlier;
                 }
@@ -184,12 +184,12 @@ final class LastConditions {
     private List<SourceFunction> callersOf(SourceFunction callee) {
         // A local function, such as a static function in a C file, can be called only from its own file.
         List<SourceFile> files =
-                callee.local() ? List.of(tree.file(callee.path())) : tree.mentioning(callee.name(), MAX_FILES);
+                callee.local() ? List.of(tree.patchedFile(callee.path())) : tree.filesMentioning(callee.name(), MAX_FILES);
         return files.stream()
                 .flatMap(file -> file.functions().stream())
                 .filter(caller -> caller.mentions(callee.name()))
                 // False sorts before true, so the callers that were entered come first.
-                .sorted(Comparator.comparing((SourceFunction caller) -> !executed.entered(caller)))
+                .sorted(Comparator.comparing((SourceFunction caller) -> !executed.wasEntered(caller)))
                 .toList();
     }
 }

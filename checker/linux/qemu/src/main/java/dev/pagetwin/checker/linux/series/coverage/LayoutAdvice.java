@@ -24,9 +24,9 @@ record LayoutAdvice(PatchedTree tree, List<HunkProbes> hunks) {
 
     private Optional<SourceLine> firstLineDependingOn(PageTableLayout layout) {
         for (HunkProbes hunk : hunks) {
-            boolean hasChangedCode = hunk.inSource() && !hunk.sites().isEmpty();
-            if (hasChangedCode && layout.mattersTo(wordsOfHunk(hunk.path(), hunk.hunk()), tree.options())) {
-                return Optional.of(new SourceLine(hunk.path(), hunk.sites().get(0).line()));
+            boolean hasChangedCode = hunk.isInCOrAssembly() && !hunk.lines().isEmpty();
+            if (hasChangedCode && layout.mattersTo(wordsOfHunk(hunk.path(), hunk.hunk()), tree.enabledOptions())) {
+                return Optional.of(new SourceLine(hunk.path(), hunk.lines().get(0).line()));
             }
         }
         return Optional.empty();
@@ -34,8 +34,8 @@ record LayoutAdvice(PatchedTree tree, List<HunkProbes> hunks) {
 
     /** Returns the tokens of a hunk's new and old lines, and the name of the function that the hunk is in. */
     private List<String> wordsOfHunk(String path, Series.Hunk hunk) {
-        List<String> words = new ArrayList<>(tree.file(path).words(hunk.newFirst(), hunk.newLast()));
-        words.addAll(tree.before(path).words(hunk.oldFirst(), hunk.oldLast()));
+        List<String> words = new ArrayList<>(tree.patchedFile(path).words(hunk.newFirst(), hunk.newLast()));
+        words.addAll(tree.unpatchedFile(path).words(hunk.oldFirst(), hunk.oldLast()));
         tree.functionAt(path, hunk.newFirst()).ifPresent(function -> words.add(function.name()));
         return words;
     }

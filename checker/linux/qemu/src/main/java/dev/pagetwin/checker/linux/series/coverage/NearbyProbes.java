@@ -12,10 +12,10 @@ import java.util.stream.IntStream;
  * cases:
  *
  * <ul>
- *   <li>{@link #folded}: the compiler has merged the line into other code. In {@code if (err) return;}, the test of
+ *   <li>{@link #probeOfFoldedLine}: the compiler has merged the line into other code. In {@code if (err) return;}, the test of
  *       {@code err} stands in for the {@code return}.
- *   <li>{@link #around}: the series has deleted the line.
- *   <li>{@link #neighbour}: any other statement or label, for which a statement of the same block stands in.
+ *   <li>{@link #probeOfCodeAround}: the series has deleted the line.
+ *   <li>{@link #probeOfNeighbour}: any other statement or label, for which a statement of the same block stands in.
  * </ul>
  *
  * <p>An {@code index} is a position in the file's list of {@link Unit}s, and a unit's depth is the number of blocks
@@ -35,24 +35,24 @@ final class NearbyProbes {
      * no instruction of its own. The probe shows only that the line may have run.
      *
      * <p>For a goto label, the code next to the label stands in. For a jump or a statement without a call, the
-     * condition that guards it stands in. For any other line the result is {@link Probe#OPTIMISED}.
+     * condition that guards it stands in. For any other line the result is {@link Probe#OPTIMISED_AWAY}.
      */
-    Probe folded(SourceFile file, int line) {
+    Probe probeOfFoldedLine(SourceFile file, int line) {
         List<Unit> units = file.units();
         int index = unitsFrom(file, line).findFirst().orElse(units.size() - 1);
         Unit target = units.get(index);
         boolean isGotoLabel = target.is(Kind.LABEL) && !target.words().get(0).matches("case|default");
         if (isGotoLabel) {
-            return around(file, line);
+            return probeOfCodeAround(file, line);
         }
         boolean isStatementWithoutCall = target.is(Kind.STATEMENT) && !target.words().contains("(");
         boolean mayBeFolded = target.jumps() || isStatementWithoutCall;
-        return mayBeFolded ? guardingCondition(file, index, line) : Probe.OPTIMISED;
+        return mayBeFolded ? guardingCondition(file, index, line) : Probe.OPTIMISED_AWAY;
     }
 
     /**
      * Walks back from the unit at an index to the condition that guards it, and returns that condition's instructions.
-     * Gives up with {@link Probe#OPTIMISED} if other code or a label lies between them.
+     * Gives up with {@link Probe#OPTIMISED_AWAY} if other code or a label lies between them.
      */
     private Probe guardingCondition(SourceFile file, int index, int line) {
         List<Unit> units = file.units();
@@ -67,15 +67,15 @@ final class NearbyProbes {
                 continue;
             }
             if (unit.is(Kind.CONTROL) && !unit.words().contains("else")) {
-                return isRemovedCondition(file, i, probe, line) ? Probe.OPTIMISED : probe;
+                return isRemovedCondition(file, i, probe, line) ? Probe.OPTIMISED_AWAY : probe;
             }
             // Any other head of a branch has returned above, so a CONTROL unit here is an "else" or "else if".
             hasLeftElseBranch |= unit.is(Kind.CONTROL) && unit.depth() < target.depth();
-            if (probe.built() || unit.is(Kind.LABEL, Kind.SIGNATURE)) {
+            if (probe.hasInstructions() || unit.is(Kind.LABEL, Kind.SIGNATURE)) {
                 break;
             }
         }
-        return Probe.OPTIMISED;
+        return Probe.OPTIMISED_AWAY;
     }
 
     /**
@@ -90,7 +90,7 @@ final class NearbyProbes {
         int lineAfterCondition = file.units().get(index).last() + 1;
         int endOfFunction =
                 file.function(index).stream().mapToInt(Unit::last).max().orElse(line);
-        return code.ownCode(file.path(), lineAfterCondition, endOfFunction).instructions()
+        return code.probeOfLines(file.path(), lineAfterCondition, endOfFunction).instructions()
                 .containsAll(probe.instructions());
     }
 
@@ -98,7 +98,7 @@ final class NearbyProbes {
      * Returns the probe for the place just before a line, which is the code next to that place. The main use is for
      * code that the patch has deleted there.
      */
-    Probe around(SourceFile file, int line) {
+    Probe probeOfCodeAround(SourceFile file, int line) {
         if (code.isLeftOut(file, line)) {
             return code.whyLeftOut(file, line);
         }
@@ -110,14 +110,14 @@ final class NearbyProbes {
             }
             if (unit.depth() > 0) {
                 // The deletion was inside a block.
-                return neighbour(file, headOfEmptiedBranch(file.units(), i), line, /* standsInForDeletion= */ true);
+                return probeOfNeighbour(file, headOfEmptiedBranch(file.units(), i), line, /* standsInForDeletion= */ true);
             }
             if (unit.is(Kind.SIGNATURE)) {
                 // The deletion was between two functions.
                 break;
             }
         }
-        return Probe.NO_CODE;
+        return Probe.NOTHING_TO_RUN;
     }
 
     /**
@@ -154,12 +154,12 @@ final class NearbyProbes {
      * @param standsInForDeletion whether the neighbour stands in for deleted code. Otherwise the backward search stops
      *     at a jump such as {@code return}, because the jump does not lead to the line
      */
-    Probe neighbour(SourceFile file, int index, int line, boolean standsInForDeletion) {
+    Probe probeOfNeighbour(SourceFile file, int index, int line, boolean standsInForDeletion) {
         Probe following = nextNeighbour(file, index, line);
-        return following.built() ? following : previousNeighbour(file, index, line, standsInForDeletion);
+        return following.hasInstructions() ? following : previousNeighbour(file, index, line, standsInForDeletion);
     }
 
-    /** The forward half of {@link #neighbour}. The unit at {@code index} is included. */
+    /** The forward half of {@link #probeOfNeighbour}. The unit at {@code index} is included. */
     private Probe nextNeighbour(SourceFile file, int index, int line) {
         List<Unit> units = file.units();
         int depth = units.get(index).depth();
@@ -169,31 +169,31 @@ final class NearbyProbes {
                 break;
             }
             Probe probe = standInCode(file, unit, line);
-            if (probe.built()) {
+            if (probe.hasInstructions()) {
                 return probe;
             }
         }
-        return Probe.OPTIMISED;
+        return Probe.OPTIMISED_AWAY;
     }
 
-    /** The backward half of {@link #neighbour}. If it reaches the signature, the whole function stands in. */
+    /** The backward half of {@link #probeOfNeighbour}. If it reaches the signature, the whole function stands in. */
     private Probe previousNeighbour(SourceFile file, int index, int line, boolean standsInForDeletion) {
         List<Unit> units = file.units();
         int depth = units.get(index).depth();
         for (int i = index - 1; i >= 0; i--) {
             Unit unit = units.get(i);
-            if (unit.is(Kind.SIGNATURE) && code.provesCompiled(file, unit, line)) {
+            if (unit.is(Kind.SIGNATURE) && code.isCompiledWhenever(file, unit, line)) {
                 return probes.probeOfFunction(file, file.function(i));
             }
             if (endsNeighbourSearch(unit, depth) || (!standsInForDeletion && unit.jumps())) {
                 break;
             }
             Probe probe = standInCode(file, unit, line);
-            if (unit.depth() == depth && probe.built()) {
+            if (unit.depth() == depth && probe.hasInstructions()) {
                 return probe;
             }
         }
-        return Probe.OPTIMISED;
+        return Probe.OPTIMISED_AWAY;
     }
 
     /**
@@ -207,15 +207,15 @@ final class NearbyProbes {
 
     /**
      * Returns the instructions of a statement or condition that is to stand in for a line. The result is {@link
-     * Probe#NO_CODE} for any other kind of unit. It is also {@code NO_CODE} if an {@code #if} could leave out the line
+     * Probe#NOTHING_TO_RUN} for any other kind of unit. It is also {@code NO_CODE} if an {@code #if} could leave out the line
      * and keep the unit, since the unit then proves nothing about the line.
      */
     private Probe standInCode(SourceFile file, Unit unit, int line) {
         boolean isCode = unit.is(Kind.STATEMENT, Kind.CONTROL) && !unit.doesNothing();
-        if (isCode && code.provesCompiled(file, unit, line)) {
-            return code.ownCode(file.path(), unit.first(), unit.last());
+        if (isCode && code.isCompiledWhenever(file, unit, line)) {
+            return code.probeOfLines(file.path(), unit.first(), unit.last());
         }
-        return Probe.NO_CODE;
+        return Probe.NOTHING_TO_RUN;
     }
 
     /** Returns the indexes of the units on a line and on all later lines. */

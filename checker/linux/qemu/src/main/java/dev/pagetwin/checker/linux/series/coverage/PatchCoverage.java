@@ -5,7 +5,7 @@ import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
-import dev.pagetwin.checker.linux.series.coverage.HunkProbes.Site;
+import dev.pagetwin.checker.linux.series.coverage.HunkProbes.ProbedLine;
 import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.series.patch.Series;
@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
  *
  * <ol>
  *   <li>{@link #of} gives each changed line a {@link Probe}: the instructions whose execution shows that the line ran.
- *   <li>The search for tests aims at those instructions; see {@link #changedCode}.
+ *   <li>The search for tests aims at those instructions; see {@link #changedInstructions}.
  *   <li>{@link #measure} takes the instructions that ran, and reports the status of each line. It also explains the
  *       lines that did not run, and exempts those that no test can reach.
  * </ol>
@@ -79,7 +79,7 @@ public final class PatchCoverage {
 
     /** Adds the hunks of one changed file, with their probes. */
     private void addHunks(Series.FileChange change) {
-        boolean isReadByBuild = tree.inputs().contains(change.path());
+        boolean isReadByBuild = tree.compiledPaths().contains(change.path());
         // A file that looks like documentation is still treated as kernel code if the build has read it.
         if (!isReadByBuild && NOT_KERNEL.matcher(change.path()).matches()) {
             change.hunks().forEach(hunk -> hunks.add(HunkProbes.withoutCode(change, hunk)));
@@ -106,8 +106,8 @@ public final class PatchCoverage {
     public Set<String> changedFunctions() {
         Set<String> names = new TreeSet<>();
         for (HunkProbes hunk : hunks) {
-            if (hunk.inSource()) {
-                for (HunkProbes.Site probed : hunk.sites()) {
+            if (hunk.isInCOrAssembly()) {
+                for (HunkProbes.ProbedLine probed : hunk.lines()) {
                     tree.functionAt(hunk.path(), probed.line()).ifPresent(function -> names.add(function.name()));
                 }
             }
@@ -119,7 +119,7 @@ public final class PatchCoverage {
      * Returns advice on other page table layouts. If changed lines depend on a layout that this kernel does not use,
      * the advice names the first of these lines, and the config option that selects the layout.
      */
-    public List<String> layouts() {
+    public List<String> pageTableLayoutAdvice() {
         return new LayoutAdvice(tree, hunks).notes();
     }
 
@@ -127,11 +127,11 @@ public final class PatchCoverage {
      * Returns the instructions that the search should try to reach. Changes to a Makefile are left out, since their
      * probes are whole files.
      */
-    public BitSet changedCode() {
+    public BitSet changedInstructions() {
         BitSet changedCode = new BitSet();
         for (HunkProbes hunk : hunks) {
-            if (hunk.inSource()) {
-                searchTarget(hunk).addTo(changedCode);
+            if (hunk.isInCOrAssembly()) {
+                searchTarget(hunk).addInstructionsTo(changedCode);
             }
         }
         return changedCode;
@@ -142,10 +142,10 @@ public final class PatchCoverage {
      * instructions. The target is then its whole function.
      */
     private Probe searchTarget(HunkProbes hunk) {
-        Probe probeOfAllLines = hunk.anyLine();
-        boolean isOptimisedAway = probeOfAllLines.equals(Probe.OPTIMISED);
+        Probe probeOfAllLines = hunk.probeOfAllLines();
+        boolean isOptimisedAway = probeOfAllLines.equals(Probe.OPTIMISED_AWAY);
         return isOptimisedAway
-                ? probes.function(tree.file(hunk.path()), hunk.hunk().newFirst())
+                ? probes.probeOfFunctionAt(tree.patchedFile(hunk.path()), hunk.hunk().newFirst())
                 : probeOfAllLines;
     }
 
@@ -153,11 +153,11 @@ public final class PatchCoverage {
      * Returns the instructions of the added lines. A hunk that only deletes is measured by the code around it, and that
      * code is left out here.
      */
-    public BitSet added() {
+    public BitSet addedInstructions() {
         BitSet added = new BitSet();
         for (HunkProbes hunk : hunks) {
-            if (hunk.addsSource()) {
-                hunk.anyLine().addTo(added);
+            if (hunk.addsCOrAssembly()) {
+                hunk.probeOfAllLines().addInstructionsTo(added);
             }
         }
         return added;
@@ -168,11 +168,11 @@ public final class PatchCoverage {
      *
      * @throws SetupException if nm or addr2line fails
      */
-    public BitSet branches(Stacks stacks) {
+    public BitSet changedBranches(Stacks stacks) {
         ChangedConditions conditions = new ChangedConditions(tree, table);
         for (HunkProbes hunk : hunks) {
-            if (hunk.addsSource()) {
-                hunk.sites().forEach(probed -> conditions.add(hunk.path(), probed.line()));
+            if (hunk.addsCOrAssembly()) {
+                hunk.lines().forEach(probed -> conditions.add(hunk.path(), probed.line()));
             }
         }
         return conditions.branches(stacks);
@@ -182,36 +182,36 @@ public final class PatchCoverage {
      * The status of each line, given the instructions that ran. Faster than {@link #measure}, since it explains
      * nothing.
      */
-    public CoverageReport lines(BitSet executed) {
+    public CoverageReport measureLinesOnly(BitSet executed) {
         List<HunkCoverage> measured = new ArrayList<>();
         for (HunkProbes hunk : hunks) {
-            List<ChangedLine> lines = hunk.sites().stream()
+            List<ChangedLine> lines = hunk.lines().stream()
                     .map(probed -> measureLine(hunk.path(), probed, executed))
                     .toList();
-            measured.add(new HunkCoverage(hunk.file(), hunk.hunk(), lines, hunk.deletion()));
+            measured.add(new HunkCoverage(hunk.file(), hunk.hunk(), lines, hunk.onlyDeletes()));
         }
         return new CoverageReport(measured, /* gaps= */ List.of(), knobs);
     }
 
     /** Returns the status of one changed line, given the instructions that ran. */
-    private ChangedLine measureLine(String path, Site probed, BitSet executed) {
+    private ChangedLine measureLine(String path, ProbedLine probed, BitSet executed) {
         String function =
                 tree.functionAt(path, probed.line()).map(SourceFunction::name).orElse("");
         // The probe of a folded line is nearby code, which shows only that the line may have run.
         Status ifReached = probed.folded() ? Status.FOLDED : Status.RAN;
         ChangedLine line = new ChangedLine(path, probed.line(), function, ifReached, Reason.NONE, /* deleted= */ false);
-        if (!probed.probe().built()) {
+        if (!probed.probe().hasInstructions()) {
             return line.notRun(whyNotInKernel(path, probed));
         }
         return probed.probe().ran(executed) ? line : line.neverRan();
     }
 
     /** Returns why a line has no instructions in this kernel. */
-    private static Reason whyNotInKernel(String path, Site probed) {
+    private static Reason whyNotInKernel(String path, ProbedLine probed) {
         if (OTHER_ARCHITECTURE.matcher(path).matches()) {
             return Reason.of(Reason.Kind.ARCHITECTURE, List.of());
         }
-        return probed.probe().missing();
+        return probed.probe().whyNoInstructions();
     }
 
     /**
@@ -223,11 +223,11 @@ public final class PatchCoverage {
         Reachability reachability = new Reachability(tree, table, compiledCode, executed, this::isUsedByRun);
         Exemptions exemptions = new Exemptions(tree, hunks, reachability);
         List<HunkCoverage> measured = new ArrayList<>();
-        for (HunkCoverage hunk : lines(executed).hunks()) {
+        for (HunkCoverage hunk : measureLinesOnly(executed).hunks()) {
             // In "knob && f()", f() shares the instructions of the condition, and so seems to have run even if the knob
             // is off. Lines behind an unset knob are therefore marked as not run.
-            HunkCoverage corrected = hunk.map(line -> gapFinder.isBehindKnob(line) ? line.neverRan() : line);
-            measured.add(corrected.map(exemptions::exemptIfUnreachable));
+            HunkCoverage corrected = hunk.mapLines(line -> gapFinder.isBehindKnob(line) ? line.neverRan() : line);
+            measured.add(corrected.mapLines(exemptions::exemptIfUnreachable));
         }
         return new CoverageReport(measured, gapFinder.gaps(measured), knobs);
     }
@@ -256,14 +256,14 @@ public final class PatchCoverage {
         if (line.function().isEmpty()) {
             return line.path().endsWith(".S");
         }
-        return tree.file(line.path()).functions().stream()
+        return tree.patchedFile(line.path()).functions().stream()
                 .anyMatch(function -> function.name().equals(line.function()));
     }
 
     /** The instructions that would show that these lines ran. */
     BitSet instructions(List<ChangedLine> lines) {
         BitSet instructions = new BitSet();
-        lines.forEach(line -> HunkProbes.probeOfLine(hunks, line).addTo(instructions));
+        lines.forEach(line -> HunkProbes.probeOfLine(hunks, line).addInstructionsTo(instructions));
         return instructions;
     }
 }

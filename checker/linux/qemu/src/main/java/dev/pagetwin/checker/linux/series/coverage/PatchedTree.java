@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
-import dev.pagetwin.checker.linux.series.coverage.binary.References;
+import dev.pagetwin.checker.linux.series.coverage.binary.KernelCallGraph;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Files;
@@ -33,7 +33,7 @@ final class PatchedTree {
     private final Map<String, SourceFile> parsedBefore = new HashMap<>();
     private final Build build;
     private final Toolchain tools;
-    private @Nullable References references;
+    private @Nullable KernelCallGraph references;
 
     PatchedTree(Path root, Series series, Build build, Toolchain tools) {
         this.build = build;
@@ -68,44 +68,44 @@ final class PatchedTree {
     }
 
     /** The compiled files: changed ones first, then memory management. */
-    List<String> inputs() {
+    List<String> compiledPaths() {
         return inputs;
     }
 
     /** The config options that are set, apart from modules. */
-    Set<String> options() {
+    Set<String> enabledOptions() {
         return options;
     }
 
     /** Returns the kernel's call graph, which is decoded on the first call. */
-    References references() {
-        References known = references;
+    KernelCallGraph callGraph() {
+        KernelCallGraph known = references;
         if (known == null) {
-            known = References.of(build, tools);
+            known = KernelCallGraph.of(build, tools);
             references = known;
         }
         return known;
     }
 
-    SourceFile file(String path) {
+    SourceFile patchedFile(String path) {
         return parsed.computeIfAbsent(path, unused -> SourceFile.of(path, text(path)));
     }
 
     Optional<SourceFunction> functionAt(String path, int line) {
-        return SourceFile.isSource(path) ? file(path).functionAt(line) : Optional.empty();
+        return SourceFile.isSource(path) ? patchedFile(path).functionAt(line) : Optional.empty();
     }
 
     /** Returns the first {@code limit} compiled C and assembly files whose text contains a name. */
-    List<SourceFile> mentioning(String name, int limit) {
+    List<SourceFile> filesMentioning(String name, int limit) {
         return inputs.stream()
                 .filter(path -> text(path).contains(name) && SourceFile.isSource(path))
                 .limit(limit)
-                .map(this::file)
+                .map(this::patchedFile)
                 .toList();
     }
 
     /** A changed file as it is without the series. */
-    SourceFile before(String path) {
+    SourceFile unpatchedFile(String path) {
         return parsedBefore.computeIfAbsent(path, unused -> SourceFile.of(path, textsBefore.getOrDefault(path, "")));
     }
 

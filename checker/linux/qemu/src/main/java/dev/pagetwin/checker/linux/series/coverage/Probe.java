@@ -11,45 +11,45 @@ import java.util.stream.Stream;
  * The evidence for a piece of source: the piece counts as run if any one of these instructions has run.
  *
  * @param instructions the instructions, numbered as in the {@link LineTable}
- * @param missing why there are no instructions; {@link Reason#NONE} if there are some, or if the source is not
+ * @param whyNoInstructions why there are no instructions; {@link Reason#NONE} if there are some, or if the source is not
  *     executable
  */
-record Probe(Set<Integer> instructions, Reason missing) {
+record Probe(Set<Integer> instructions, Reason whyNoInstructions) {
     /** The source is not executable, so coverage ignores it. */
-    static final Probe NO_CODE = of(Set.of());
+    static final Probe NOTHING_TO_RUN = of(Set.of());
     /** The source's file is not compiled. */
-    static final Probe FILE = absent(Reason.of(Reason.Kind.FILE, List.of()));
+    static final Probe FILE_NOT_BUILT = withoutInstructions(Reason.of(Reason.Kind.FILE, List.of()));
     /** The compiler saw the source, but left no instruction for it. */
-    static final Probe OPTIMISED = absent(Reason.of(Reason.Kind.OPTIMISED, List.of()));
+    static final Probe OPTIMISED_AWAY = withoutInstructions(Reason.of(Reason.Kind.OPTIMISED, List.of()));
     /** The name has several definitions under {@code #if}s, and it is unknown which was compiled. */
-    static final Probe AMBIGUOUS = absent(Reason.of(Reason.Kind.AMBIGUOUS, List.of()));
+    static final Probe AMBIGUOUS_DEFINITION = withoutInstructions(Reason.of(Reason.Kind.AMBIGUOUS, List.of()));
 
     static Probe of(Set<Integer> instructions) {
         return new Probe(instructions, Reason.NONE);
     }
 
-    static Probe absent(Reason missing) {
+    static Probe withoutInstructions(Reason missing) {
         return new Probe(Set.of(), missing);
     }
 
-    /** Returns the union of probes. If none has an instruction, returns the first that is not {@link #NO_CODE}. */
-    static Probe any(Stream<Probe> probes) {
+    /** Returns the union of probes. If none has an instruction, returns the first that is not {@link #NOTHING_TO_RUN}. */
+    static Probe union(Stream<Probe> probes) {
         Set<Integer> instructions = new HashSet<>();
-        Probe first = NO_CODE;
+        Probe first = NOTHING_TO_RUN;
         for (Probe probe : probes.toList()) {
             instructions.addAll(probe.instructions);
-            if (first.equals(NO_CODE)) {
+            if (first.equals(NOTHING_TO_RUN)) {
                 first = probe;
             }
         }
         return instructions.isEmpty() ? first : of(instructions);
     }
 
-    void addTo(BitSet code) {
+    void addInstructionsTo(BitSet code) {
         instructions.forEach(code::set);
     }
 
-    boolean built() {
+    boolean hasInstructions() {
         return !instructions.isEmpty();
     }
 

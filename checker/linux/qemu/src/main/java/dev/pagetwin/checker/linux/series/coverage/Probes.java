@@ -37,7 +37,7 @@ final class Probes {
      * Returns the probe for a source line: the union of the probes of the units on the line. Braces and empty
      * statements such as {@code (void)0;} do not count.
      */
-    Probe line(SourceFile file, int line) {
+    Probe probeOfLine(SourceFile file, int line) {
         List<Integer> indexes = new ArrayList<>();
         boolean hasExecutableUnit = false;
         int[] indexesOnLine = file.on(line, line).toArray();
@@ -52,7 +52,7 @@ final class Probes {
         if (code.isLeftOut(file, line) && hasExecutableUnit) {
             return code.whyLeftOut(file, line);
         }
-        return Probe.any(indexes.stream().map(index -> probeOfUnit(file, index)));
+        return Probe.union(indexes.stream().map(index -> probeOfUnit(file, index)));
     }
 
     /**
@@ -65,21 +65,21 @@ final class Probes {
         if (unit.is(Kind.CONDITIONAL)) {
             return probeOfDirective(file, unit);
         }
-        Probe ownInstructions = code.ownCode(file.path(), unit.first(), unit.last());
+        Probe ownInstructions = code.probeOfLines(file.path(), unit.first(), unit.last());
         // A declaration, such as a prototype or an #include, has nothing to run and needs no stand-in.
-        if (ownInstructions.built() || unit.is(Kind.DECLARATION)) {
+        if (ownInstructions.hasInstructions() || unit.is(Kind.DECLARATION)) {
             return ownInstructions;
         }
         boolean inEmptyFunction = !enclosingFunction.isEmpty()
                 && enclosingFunction.stream().allMatch(part -> part.is(Kind.SIGNATURE, Kind.OPEN, Kind.CLOSE));
         if (inEmptyFunction) {
-            return Probe.NO_CODE;
+            return Probe.NOTHING_TO_RUN;
         }
         if (code.isLeftOut(file, unit.first())) {
             return code.whyLeftOut(file, unit.first());
         }
         if (unit.is(Kind.DEFINITION)) {
-            return code.isAmbiguous(file, unit) ? Probe.AMBIGUOUS : uses(file, unit);
+            return code.isAmbiguousDefinition(file, unit) ? Probe.AMBIGUOUS_DEFINITION : probeOfUses(file, unit);
         }
         if (unit.is(Kind.SIGNATURE)) {
             return probeOfFunction(file, enclosingFunction);
@@ -87,20 +87,20 @@ final class Probes {
         // A label or a bare "else" runs when the unit after it does.
         boolean introducesNext = unit.is(Kind.LABEL) || unit.words().equals(List.of("else"));
         int start = introducesNext && index + 1 < file.units().size() ? index + 1 : index;
-        return nearby().neighbour(file, start, unit.first(), /* standsInForDeletion= */ false);
+        return nearby().probeOfNeighbour(file, start, unit.first(), /* standsInForDeletion= */ false);
     }
 
     /** Returns the probe for {@code #if}, {@code #else} or the like: the code of the branches that it delimits. */
     private Probe probeOfDirective(SourceFile file, Unit unit) {
-        return Probe.any(code.conditionals(file).arms().stream()
+        return Probe.union(code.conditionals(file).arms().stream()
                 .filter(branch -> branch.first() == unit.first() || branch.last() == unit.first())
-                .map(branch -> code.ownCode(file.path(), branch.first(), branch.last())));
+                .map(branch -> code.probeOfLines(file.path(), branch.first(), branch.last())));
     }
 
     /** Returns the probe for the whole function that contains a line. */
-    Probe function(SourceFile file, int line) {
+    Probe probeOfFunctionAt(SourceFile file, int line) {
         OptionalInt index = file.on(line, Integer.MAX_VALUE).findFirst();
-        return index.isPresent() ? probeOfFunction(file, file.function(index.getAsInt())) : Probe.NO_CODE;
+        return index.isPresent() ? probeOfFunction(file, file.function(index.getAsInt())) : Probe.NOTHING_TO_RUN;
     }
 
     /**
@@ -109,23 +109,23 @@ final class Probes {
      */
     Probe probeOfFunction(SourceFile file, List<Unit> function) {
         if (function.isEmpty()) {
-            return Probe.OPTIMISED;
+            return Probe.OPTIMISED_AWAY;
         }
         Unit signature = function.get(0);
-        Probe body = code.ownCode(
+        Probe body = code.probeOfLines(
                 file.path(),
                 signature.first(),
                 function.get(function.size() - 1).last());
         long statements =
                 function.stream().filter(unit -> unit.is(Kind.STATEMENT)).count();
-        if (!body.built() && statements <= 1 && !code.isAmbiguous(file, signature)) {
-            body = uses(file, signature);
+        if (!body.hasInstructions() && statements <= 1 && !code.isAmbiguousDefinition(file, signature)) {
+            body = probeOfUses(file, signature);
         }
-        return body.built() ? body : Probe.OPTIMISED;
+        return body.hasInstructions() ? body : Probe.OPTIMISED_AWAY;
     }
 
     /** Returns the probe for a macro, variable, type or function: the code that uses it. */
-    Probe uses(SourceFile file, Unit definition) {
+    Probe probeOfUses(SourceFile file, Unit definition) {
         return definitionUses.probeOfUses(file, definition, this);
     }
 

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
-import dev.pagetwin.checker.linux.series.coverage.binary.References;
+import dev.pagetwin.checker.linux.series.coverage.binary.KernelCallGraph;
 import dev.pagetwin.checker.linux.series.coverage.binary.SourceLine;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -22,7 +22,7 @@ import java.util.function.Predicate;
  * calls. {@link ExecutorSource} knows which system calls the executor makes, and which files it opens.
  *
  * <p>The search goes from the code to its callers, then to the callers of those, and so on. Direct calls are read from
- * the binary ({@link References}). Where a function's address is taken, or it has no instructions, the search follows
+ * the binary ({@link KernelCallGraph}). Where a function's address is taken, or it has no instructions, the search follows
  * its name through the source. The code is unreachable if every chain has a dead end:
  *
  * <ul>
@@ -81,7 +81,7 @@ final class Reachability {
      */
     private final class CallerSearch {
         /** The functions of the binary that the search has visited. */
-        private final Set<References.Node> seenFunctions = new HashSet<>();
+        private final Set<KernelCallGraph.Node> seenFunctions = new HashSet<>();
         /** The names that the search has followed through the source, each as {@code PATH:NAME}. */
         private final Set<String> seenNames = new HashSet<>();
         /** The dead ends at functions that nothing refers to. */
@@ -105,7 +105,7 @@ final class Reachability {
             Set<Integer> code = table.instructions(function);
             return code.isEmpty()
                     ? canReachUseOf(
-                            function.name(), tree.file(function.path()), function.local(), /* expectsUse= */ false)
+                            function.name(), tree.patchedFile(function.path()), function.local(), /* expectsUse= */ false)
                     : canRunInstructions(code);
         }
 
@@ -117,9 +117,9 @@ final class Reachability {
             if (instructions.stream().anyMatch(executed::get)) {
                 return true;
             }
-            List<References.Node> queue = new ArrayList<>();
+            List<KernelCallGraph.Node> queue = new ArrayList<>();
             for (int instruction : instructions) {
-                References.Node function = tree.references().at(instruction).orElse(null);
+                KernelCallGraph.Node function = tree.callGraph().at(instruction).orElse(null);
                 if (function == null) {
                     // The instruction is in no known function, so nothing can be proved.
                     return true;
@@ -128,7 +128,7 @@ final class Reachability {
             }
             // The queue grows in this loop, until it has all callers.
             for (int i = 0; i < queue.size(); i++) {
-                References.Node function = queue.get(i);
+                KernelCallGraph.Node function = queue.get(i);
                 boolean hasRun = !executed.get(function.first, function.end).isEmpty();
                 if (hasRun) {
                     return true;
@@ -138,7 +138,7 @@ final class Reachability {
             return queue.stream().anyMatch(this::isUsableEntryPoint);
         }
 
-        private void enqueue(References.Node function, List<References.Node> queue) {
+        private void enqueue(KernelCallGraph.Node function, List<KernelCallGraph.Node> queue) {
             if (seenFunctions.add(function)) {
                 queue.add(function);
             }
@@ -147,11 +147,11 @@ final class Reachability {
         /**
          * Whether the guest may enter a function other than by a direct call: as a system call, or through a pointer.
          */
-        private boolean isUsableEntryPoint(References.Node node) {
+        private boolean isUsableEntryPoint(KernelCallGraph.Node node) {
             if (!node.systemCalls.isEmpty()) {
                 // The function of a system call has a name such as __arm64_sys_madvise.
                 unusedInterfaces.add("the system call " + node.name.replaceFirst(".*?sys_", ""));
-                return node.systemCalls.stream().anyMatch(ExecutorSource::makes);
+                return node.systemCalls.stream().anyMatch(ExecutorSource::makesSystemCall);
             }
             // The source files from which the function's instructions come.
             Set<String> paths = table.paths(node.first, node.end);
@@ -174,17 +174,17 @@ final class Reachability {
          * Whether the guest may call a function whose address is taken. The source must show who gets the pointer. If
          * the function's definition is not found in {@code paths}, the function counts as reachable.
          */
-        private boolean canBeCalledThroughPointer(References.Node node, Set<String> paths) {
+        private boolean canBeCalledThroughPointer(KernelCallGraph.Node node, Set<String> paths) {
             SourceFunction definition = paths.stream()
-                    .filter(tree.inputs()::contains)
-                    .flatMap(path -> tree.file(path).functions().stream())
+                    .filter(tree.compiledPaths()::contains)
+                    .flatMap(path -> tree.patchedFile(path).functions().stream())
                     .filter(function -> function.name().equals(node.name))
                     .findFirst()
                     .orElse(null);
             if (definition == null) {
                 return true;
             }
-            return canReachUseOf(node.name, tree.file(definition.path()), definition.local(), /* expectsUse= */ true);
+            return canReachUseOf(node.name, tree.patchedFile(definition.path()), definition.local(), /* expectsUse= */ true);
         }
 
         /**
@@ -200,7 +200,7 @@ final class Reachability {
             if (!seenNames.add(definingFile.path() + ":" + name)) {
                 return false;
             }
-            List<SourceFile> files = isStatic ? List.of(definingFile) : tree.mentioning(name, MAX_FILES);
+            List<SourceFile> files = isStatic ? List.of(definingFile) : tree.filesMentioning(name, MAX_FILES);
             boolean foundUse = false;
             for (SourceFile file : files) {
                 List<KnobDeclaration> handledFiles = virtualFilesHandledBy(name, file);
@@ -225,8 +225,8 @@ final class Reachability {
 
         /** Returns the files of sysfs, procfs and the like that a source file declares with this handler. */
         private List<KnobDeclaration> virtualFilesHandledBy(String handler, SourceFile source) {
-            return KnobDeclaration.in(source).stream()
-                    .filter(declaration -> declaration.isNamedFile() && declaration.names(handler))
+            return KnobDeclaration.findAllIn(source).stream()
+                    .filter(declaration -> declaration.isNamedFile() && declaration.hasHandler(handler))
                     .toList();
         }
 
@@ -236,7 +236,7 @@ final class Reachability {
          */
         private List<Unit> otherUses(SourceFile file, String name, List<KnobDeclaration> declarations) {
             return file.units().stream()
-                    .filter(unit -> uses(unit, name))
+                    .filter(unit -> usesName(unit, name))
                     .filter(unit -> !compiledCode.isLeftOut(file, unit.first()))
                     .filter(unit -> !overlapsAny(unit, declarations))
                     .toList();
@@ -247,7 +247,7 @@ final class Reachability {
         }
 
         private boolean isOpenedByGuest(KnobDeclaration file) {
-            return isUsedByRun.test(file) || ExecutorSource.opens(file.name());
+            return isUsedByRun.test(file) || ExecutorSource.mayOpenFile(file.name());
         }
 
         /**
@@ -269,7 +269,7 @@ final class Reachability {
      * Whether a unit uses a name, and does not merely declare, define or test it with {@code #if}. In a declaration,
      * only a name after a parenthesis is a use, as in {@code module_init(name)}.
      */
-    static boolean uses(Unit unit, String name) {
+    static boolean usesName(Unit unit, String name) {
         int position = unit.words().indexOf(name);
         if (position < 0 || unit.name().equals(name) || unit.is(Unit.Kind.SIGNATURE, Unit.Kind.CONDITIONAL)) {
             return false;

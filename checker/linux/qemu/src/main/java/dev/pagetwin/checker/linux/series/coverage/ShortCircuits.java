@@ -22,7 +22,7 @@ record ShortCircuits(PatchedTree tree, ExecutedSource executed) {
      *
      * @param names the variables and functions of interest, such as {@code enabled}
      */
-    Optional<Condition> shortCircuit(SourceFunction function, int line, Set<String> names) {
+    Optional<Condition> conditionThatMaySkip(SourceFunction function, int line, Set<String> names) {
         List<Unit> units = function.units();
         // The first unit is the signature, and the last is the closing brace.
         for (int i = 1; i + 1 < units.size(); i++) {
@@ -48,7 +48,7 @@ record ShortCircuits(PatchedTree tree, ExecutedSource executed) {
             return OptionalInt.empty();
         }
         // Go to the first of the names, then to the next &&, || or ?, and take the token after that operator.
-        return tree.file(function.path()).tokens().stream()
+        return tree.patchedFile(function.path()).tokens().stream()
                 .filter(token -> unit.overlaps(token.line(), token.line()))
                 .dropWhile(token -> !isAmong(token, names))
                 .dropWhile(token -> !Set.of("&&", "||", "?").contains(token.text()))
@@ -73,6 +73,6 @@ record ShortCircuits(PatchedTree tree, ExecutedSource executed) {
         }
         Stream<Unit> body = function.units().stream().skip(index + 1).takeWhile(unit -> unit.depth() > control.depth());
         // A statement on the same line as the condition proves nothing, since the two share that line's instructions.
-        return body.anyMatch(unit -> unit.first() > control.last() && executed.ran(function.path(), unit.first(), unit.last()));
+        return body.anyMatch(unit -> unit.first() > control.last() && executed.anyLineRan(function.path(), unit.first(), unit.last()));
     }
 }

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Token;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
-import dev.pagetwin.checker.linux.series.coverage.HunkProbes.Site;
+import dev.pagetwin.checker.linux.series.coverage.HunkProbes.ProbedLine;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -51,9 +51,9 @@ final class SourceHunks {
     SourceHunks(Series.FileChange change, PatchedTree tree, Probes probes) {
         this.change = change;
         this.probes = probes;
-        this.before = tree.before(change.path());
-        this.after = tree.file(change.path());
-        this.fileIsBuilt = tree.inputs().contains(change.path());
+        this.before = tree.unpatchedFile(change.path());
+        this.after = tree.patchedFile(change.path());
+        this.fileIsBuilt = tree.compiledPaths().contains(change.path());
     }
 
     /** False if only comments and white space differ. */
@@ -129,18 +129,18 @@ final class SourceHunks {
 
     /** Returns the lines to measure for a hunk: its added lines, or else the code around what it deletes. */
     private HunkProbes probesOf(Series.Hunk hunk) {
-        List<Site> lines = addedLines(hunk);
-        if (lines.stream().anyMatch(probed -> probed.probe().built())) {
+        List<ProbedLine> lines = addedLines(hunk);
+        if (lines.stream().anyMatch(probed -> probed.probe().hasInstructions())) {
             // The hunk has other lines that can be measured. So drop each line that was only reindented and has no
             // instruction: it is not new code, and nothing could show that it ran.
-            lines.removeIf(probed -> probed.probe().equals(Probe.OPTIMISED) && isOnlyReindented(hunk, probed.line()));
+            lines.removeIf(probed -> probed.probe().equals(Probe.OPTIMISED_AWAY) && isOnlyReindented(hunk, probed.line()));
         }
         if (!lines.isEmpty()) {
             return new HunkProbes(change, hunk, lines, /* deletion= */ false);
         }
         // No added line counts, so the hunk is treated as a deletion.
-        Site surroundingCode = probedLine(hunk.newFirst(), fileIsBuilt ? aroundDeletion(hunk) : Probe.FILE);
-        return HunkProbes.ofDeletion(change, hunk, new Site(deletionLine(hunk), surroundingCode.probe(), surroundingCode.folded()));
+        ProbedLine surroundingCode = probedLine(hunk.newFirst(), fileIsBuilt ? aroundDeletion(hunk) : Probe.FILE_NOT_BUILT);
+        return HunkProbes.ofDeletion(change, hunk, new ProbedLine(deletionLine(hunk), surroundingCode.probe(), surroundingCode.folded()));
     }
 
     /** Whether an added line has the same tokens as a line that the hunk deletes. */
@@ -155,27 +155,27 @@ final class SourceHunks {
      * lines, which have only braces, labels or declarations, would inflate the count. So they count only in a hunk that
      * adds nothing else.
      */
-    private List<Site> addedLines(Series.Hunk hunk) {
-        List<Site> codeLines = new ArrayList<>();
-        List<Site> structuralLines = new ArrayList<>();
+    private List<ProbedLine> addedLines(Series.Hunk hunk) {
+        List<ProbedLine> codeLines = new ArrayList<>();
+        List<ProbedLine> structuralLines = new ArrayList<>();
         Set<DefinitionKey> definitions = new HashSet<>();
         for (int line : linesWithTokens(hunk)) {
             List<Unit> units = after.on(line, line).mapToObj(after.units()::get).toList();
-            Probe probe = fileIsBuilt ? probes.line(after, line) : Probe.FILE;
+            Probe probe = fileIsBuilt ? probes.probeOfLine(after, line) : Probe.FILE_NOT_BUILT;
             boolean inDefinition = units.size() == 1 && units.get(0).is(Unit.Kind.DEFINITION);
             if (inDefinition) {
                 DefinitionKey definition =
-                        new DefinitionKey(units.get(0).first(), probe.missing().kind());
+                        new DefinitionKey(units.get(0).first(), probe.whyNoInstructions().kind());
                 boolean alreadyCounted = !definitions.add(definition);
                 if (alreadyCounted) {
                     continue;
                 }
             }
-            if (probe.equals(Probe.NO_CODE)) {
+            if (probe.equals(Probe.NOTHING_TO_RUN)) {
                 continue;
             }
             // A label without an instruction does not count if the code next to it has instructions.
-            if (probe.equals(Probe.OPTIMISED) && isFoldedLabel(units, line)) {
+            if (probe.equals(Probe.OPTIMISED_AWAY) && isFoldedLabel(units, line)) {
                 continue;
             }
             if (units.stream().allMatch(Unit::structural)) {
@@ -198,18 +198,18 @@ final class SourceHunks {
     /** Whether a line has only labels, which the compiler has merged into the code around them. */
     private boolean isFoldedLabel(List<Unit> units, int line) {
         return units.stream().allMatch(unit -> unit.is(Unit.Kind.LABEL))
-                && probes.nearby().folded(after, line).built();
+                && probes.nearby().probeOfFoldedLine(after, line).hasInstructions();
     }
 
     /**
      * Pairs a line with its probe. If the compiler left no instruction for the line, the condition that guards the line
      * may be used as the probe instead. The line is then marked as folded.
      */
-    private Site probedLine(int line, Probe probe) {
-        Probe condition = probe.equals(Probe.OPTIMISED) ? probes.nearby().folded(after, line) : Probe.NO_CODE;
-        return condition.built()
-                ? new Site(line, condition, /* folded= */ true)
-                : new Site(line, probe, /* folded= */ false);
+    private ProbedLine probedLine(int line, Probe probe) {
+        Probe condition = probe.equals(Probe.OPTIMISED_AWAY) ? probes.nearby().probeOfFoldedLine(after, line) : Probe.NOTHING_TO_RUN;
+        return condition.hasInstructions()
+                ? new ProbedLine(line, condition, /* folded= */ true)
+                : new ProbedLine(line, probe, /* folded= */ false);
     }
 
     /**
@@ -233,10 +233,10 @@ final class SourceHunks {
         boolean deletesAssembly =
                 after.path().endsWith(".S") && deleted.stream().anyMatch(unit -> unit.is(Unit.Kind.STATEMENT));
         if (deletesAssembly || isInsideCode(hunk.newFirst())) {
-            return probes.nearby().around(after, hunk.newFirst());
+            return probes.nearby().probeOfCodeAround(after, hunk.newFirst());
         }
         // A deleted definition leaves something to test only if its name is still in use.
-        return Probe.any(deleted.stream().map(unit -> probes.uses(after, unit)).filter(Probe::built));
+        return Probe.union(deleted.stream().map(unit -> probes.probeOfUses(after, unit)).filter(Probe::hasInstructions));
     }
 
     /** Whether the place just before a line is inside a statement, a block or a function. */

@@ -57,7 +57,7 @@ public final class Stacks {
      * Adds file and line to each frame of a report. Each inlined function gets an extra line in the report. A frame
      * stays as it is if it does not identify exactly one function.
      */
-    public String withLines(String report) {
+    public String withSourceLines(String report) {
         try {
             Map<Integer, Long> addresses = frameAddresses(report);
             Map<Long, List<InlinePosition>> chains = addr2Line.inlineChains(addresses.values());
@@ -138,7 +138,7 @@ public final class Stacks {
      * @return a place such as {@code mm/rmap.c:12 in try_to_unmap_one()}; empty if there is none
      * @throws SetupException if nm or addr2line fails
      */
-    public String firstInMm(List<Integer> instructions) {
+    public String firstPlaceInMmOrFs(List<Integer> instructions) {
         List<Long> addresses = instructions.stream().map(symbols::addressOf).toList();
         Map<Long, List<InlinePosition>> chains = addr2Line.inlineChains(addresses);
         for (long address : addresses) {
@@ -157,7 +157,7 @@ public final class Stacks {
      *
      * @throws SetupException if nm or addr2line fails
      */
-    public Map<Integer, String> files(Set<Integer> functionStarts) {
+    public Map<Integer, String> filesOfFunctions(Set<Integer> functionStarts) {
         List<Long> addresses = symbols.functions().stream()
                 .map(FunctionRange::address)
                 .filter(address -> functionStarts.contains(Trace.instruction(address)))

@@ -36,7 +36,7 @@ class DeletedLinesTest {
         DeletedLines deleted =
                 new DeletedLines(forth, base.coverage(series.reversed().changes()));
         CoverageReport around = forth.measure(patched.ran("hot"));
-        CoverageReport report = deleted.addTo(around, base.ran("hot"));
+        CoverageReport report = deleted.mergeInto(around, base.ran("hot"));
 
         assertThat(report.linesRan()).isEqualTo((1 + added) + " of " + (2 + added) + " changed lines ran");
         assertThat(report.gaps())
@@ -45,14 +45,14 @@ class DeletedLinesTest {
         assertThat(report.functionsThatRan())
                 .isEqualTo("a.c:5 in entry(), ".repeat(added) + "deleted a.c:5 in entry()");
         assertThat(report.lcov()).contains("DA:" + (4 + added) + ",0");
-        assertThat(deleted.missed(base.ran("hot"))).isEqualTo(base.ran("rare"));
-        assertThat(deleted.addTo(around, base.ran("hot", "rare")).lines()).allMatch(ChangedLine::ran);
+        assertThat(deleted.instructionsNotRun(base.ran("hot"))).isEqualTo(base.ran("rare"));
+        assertThat(deleted.mergeInto(around, base.ran("hot", "rare")).lines()).allMatch(ChangedLine::ran);
         assertThat(DeletedLines.withoutBase(around).count(ChangedLine.Status.RAN))
                 .isEqualTo(added);
 
         RunContext interrupted =
                 new RunContext(null, 0, 1, tree, false, Progress.NONE, () -> true, Baseline.NONE, error -> {});
         deleted.run(/* base= */ null, List.of(), new BitSet(), interrupted);
-        assertThat(deleted.addTo(around, new BitSet()).linesRan()).isEqualTo("1 of 1 changed line ran");
+        assertThat(deleted.mergeInto(around, new BitSet()).linesRan()).isEqualTo("1 of 1 changed line ran");
     }
 }

@@ -209,18 +209,18 @@ class PatchCoverageTest {
     @Test
     void aHunkWithoutInstructionsDirectsTheSearchAtItsFunction() {
         PatchCoverage coverage = coverage("a.c", "51", "0");
-        assertThat(coverage.changedCode().cardinality()).isPositive();
-        assertThat(coverage.measure(coverage.changedCode()).nothingBuilt()).isTrue();
-        assertThat(coverage("off.c", "41", "0").changedCode().cardinality()).isZero();
+        assertThat(coverage.changedInstructions().cardinality()).isPositive();
+        assertThat(coverage.measure(coverage.changedInstructions()).hasNoRunnableLine()).isTrue();
+        assertThat(coverage("off.c", "41", "0").changedInstructions().cardinality()).isZero();
     }
 
     @Test
     void codeThatTheCompilerRemovedIsNotCalledUnbuilt() {
-        CoverageReport removed = coverage("a.c", "51", "0").lines(new BitSet());
-        assertThat(removed.optimisedAway()).isTrue();
+        CoverageReport removed = coverage("a.c", "51", "0").measureLinesOnly(new BitSet());
+        assertThat(removed.hasLineOptimisedAway()).isTrue();
         assertThat(CoverageGateTest.judge(new CoverageGate(75), removed).message())
                 .contains("the compiler removed or merged them");
-        assertThat(coverage("off.c", "41", "0").lines(new BitSet()).optimisedAway())
+        assertThat(coverage("off.c", "41", "0").measureLinesOnly(new BitSet()).hasLineOptimisedAway())
                 .isFalse();
     }
 
@@ -231,6 +231,6 @@ class PatchCoverageTest {
         assertThat(report.lcov()).isEqualTo("SF:b.S\nDA:3,1\nDA:6,0\nend_of_record\n");
         assertThat(Json.of(report.json()).getAsJsonObject().get("linesRan").getAsInt())
                 .isEqualTo(1);
-        assertThat(coverage.measure(coverage.changedCode()).functionsThatRan()).isEqualTo("b.S:3,6");
+        assertThat(coverage.measure(coverage.changedInstructions()).functionsThatRan()).isEqualTo("b.S:3,6");
     }
 }

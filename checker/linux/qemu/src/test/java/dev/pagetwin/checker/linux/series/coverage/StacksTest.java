@@ -39,25 +39,25 @@ class StacksTest {
 
     @Test
     void aReturnAddressGetsTheLineOfItsCallAndOfWhatIsInlinedThere() {
-        assertThat(stacks.withLines("Call trace:\n outer+0x4/0xc\n unknown+0x4/0x8"))
+        assertThat(stacks.withSourceLines("Call trace:\n outer+0x4/0xc\n unknown+0x4/0x8"))
                 .isEqualTo("Call trace:\n inner mm/a.c:3 [inline]\n outer+0x4/0xc mm/a.c:7\n unknown+0x4/0x8");
     }
 
     @Test
     void theProgramCounterIsExact() {
-        assertThat(stacks.withLines("pc : outer+0x4/0xc\n outer+0x4/0xc (P)"))
+        assertThat(stacks.withSourceLines("pc : outer+0x4/0xc\n outer+0x4/0xc (P)"))
                 .isEqualTo("pc : outer+0x4/0xc mm/a.c:8\n outer+0x4/0xc (P) mm/a.c:8");
     }
 
     @Test
     void distinguishesSameNamedFunctionsOnlyBySize() {
-        assertThat(stacks.withLines(" twin+0x4/0x8\n twin+0x4/0xc\n twin+0x4"))
+        assertThat(stacks.withSourceLines(" twin+0x4/0x8\n twin+0x4/0xc\n twin+0x4"))
                 .isEqualTo(" twin+0x4/0x8 mm/b.S:2\n twin+0x4/0xc mm/c.S:2\n twin+0x4");
     }
 
     @Test
     void aFailureOfTheToolsKeepsTheReport() throws IOException {
         Files.delete(kernel.build().vmlinux());
-        assertThat(stacks.withLines(" outer+0x4/0xc")).startsWith(" outer+0x4/0xc\nno line numbers: nm: ");
+        assertThat(stacks.withSourceLines(" outer+0x4/0xc")).startsWith(" outer+0x4/0xc\nno line numbers: nm: ");
     }
 }

@@ -37,7 +37,7 @@ import java.util.TreeSet;
  * last heading. But the first rows of each sequence have no heading. These rows are collected until the compilation
  * unit ends, and their path is then guessed from their base name.
  *
- * <p>A parsed row is stored as one {@code long}, into which {@link LineTable#row} packs the line number and the
+ * <p>A parsed row is stored as one {@code long}, into which {@link LineTable#packRow} packs the line number and the
  * address.
  */
 final class LineDump {
@@ -86,7 +86,7 @@ final class LineDump {
     }
 
     /**
-     * Returns the rows of each file of the tree, as {@link LineTable#row} packs them.
+     * Returns the rows of each file of the tree, as {@link LineTable#packRow} packs them.
      *
      * @throws SetupException if readelf fails, or the kernel has no line table
      */
@@ -125,7 +125,7 @@ final class LineDump {
     }
 
     private void addRows(SourceLine line, List<Long> addresses) {
-        addresses.forEach(address -> rowsOf(line.path()).add(LineTable.row(line.number(), address)));
+        addresses.forEach(address -> rowsOf(line.path()).add(LineTable.packRow(line.number(), address)));
     }
 
     /** Parses one line of the output. */
@@ -165,7 +165,7 @@ final class LineDump {
         int digitsStart = addressColumn + " 0x".length();
         int digitsEnd = line.indexOf(' ', addressColumn + 1);
         long address = Long.parseUnsignedLong(line, digitsStart, digitsEnd, 16);
-        currentRows.add(LineTable.row(number, address));
+        currentRows.add(LineTable.packRow(number, address));
         if (needsInlinedCalls) {
             statementAddresses.add(address);
         }

@@ -33,7 +33,7 @@ import java.util.TreeSet;
  * each its path, its number of rows, and the sorted rows.
  */
 public final class LineTable {
-    /** The sorted rows of each file, by path. See {@link #row} for their encoding. */
+    /** The sorted rows of each file, by path. See {@link #packRow} for their encoding. */
     private final Map<String, long[]> files;
 
     private LineTable(Map<String, long[]> files) {
@@ -95,7 +95,7 @@ public final class LineTable {
     /**
      * Packs a row into a long: the line in the upper half, and the instruction in the lower. Rows thus sort by line.
      */
-    static long row(int line, long address) {
+    static long packRow(int line, long address) {
         return (long) line << Integer.SIZE | Trace.instruction(address);
     }
 
@@ -113,7 +113,7 @@ public final class LineTable {
     }
 
     /** The numbers of the lines that have code. */
-    public BitSet lines(String path) {
+    public BitSet linesWithCode(String path) {
         BitSet lines = new BitSet();
         Arrays.stream(rows(path)).forEach(row -> lines.set(line(row)));
         return lines;
@@ -125,7 +125,7 @@ public final class LineTable {
         Set<Integer> instructions = new HashSet<>();
         // This key sorts just before the rows of the first line. No row has it, so the search returns -(insertion
         // point) - 1.
-        long keyBeforeFirst = row(first, 0) - 1;
+        long keyBeforeFirst = packRow(first, 0) - 1;
         int start = -Arrays.binarySearch(rows, keyBeforeFirst) - 1;
         for (int i = start; i < rows.length && line(rows[i]) <= last; i++) {
             instructions.add(instruction(rows[i]));

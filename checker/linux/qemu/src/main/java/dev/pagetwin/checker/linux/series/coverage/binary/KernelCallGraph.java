@@ -20,7 +20,7 @@ import java.util.TreeMap;
  * <p>The graph is decoded from the Image and its symbols, not from the source, so it also has the calls that macros
  * make. An address counts as taken if the Image stores it as a pointer, or if another function computes it.
  */
-public final class References {
+public final class KernelCallGraph {
 
     /**
      * A function. It extends from instruction {@code first} up to {@code end}, where the next symbol begins.
@@ -53,11 +53,11 @@ public final class References {
     /** The address of the start of the Image. */
     private long imageStart;
 
-    private References() {}
+    private KernelCallGraph() {}
 
     /** Decodes a kernel. The result has no functions if its symbols cannot be read. */
-    public static References of(Build build, Toolchain tools) {
-        References references = new References();
+    public static KernelCallGraph of(Build build, Toolchain tools) {
+        KernelCallGraph references = new KernelCallGraph();
         NavigableMap<Long, ElfSymbol> symbols = new TreeMap<>();
         String listing = tools.run(
                         build.directory(),
