@@ -27,7 +27,9 @@ final class CompiledCode {
         return Probe.of(table.instructions(path, first, last));
     }
 
-    /** Returns all instructions of the files whose paths match, or {@link Probe#FILE_NOT_BUILT} if none was compiled. */
+    /**
+     * Returns all instructions of the files whose paths match, or {@link Probe#FILE_NOT_BUILT} if none was compiled.
+     */
     Probe probeOfFiles(Predicate<String> paths) {
         if (tree.compiledPaths().stream().noneMatch(paths)) {
             return Probe.FILE_NOT_BUILT;

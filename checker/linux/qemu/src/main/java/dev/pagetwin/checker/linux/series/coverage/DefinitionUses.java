@@ -53,9 +53,9 @@ final class DefinitionUses {
         List<Probe> found = findUses(file, definition, probes);
         nestingDepth--;
         if (isMacroWithParameters(definition) && !name.equals("pr_fmt")) {
-            // If no use has instructions, the union below yields this probe in place of NO_CODE. So an unused macro
-            // with parameters is reported, while an unused constant is ignored. pr_fmt is an exception, because files
-            // define it for the printk macros and never name it again.
+            // If no use has instructions, the union below yields this probe in place of NOTHING_TO_RUN. So an unused
+            // macro with parameters is reported, while an unused constant is ignored. pr_fmt is an exception, because
+            // files define it for the printk macros and never name it again.
             found.add(Probe.OPTIMISED_AWAY);
         }
         Probe probe = Probe.union(found.stream());

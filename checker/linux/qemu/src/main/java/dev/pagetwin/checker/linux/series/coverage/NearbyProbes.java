@@ -12,8 +12,8 @@ import java.util.stream.IntStream;
  * cases:
  *
  * <ul>
- *   <li>{@link #probeOfFoldedLine}: the compiler has merged the line into other code. In {@code if (err) return;}, the test of
- *       {@code err} stands in for the {@code return}.
+ *   <li>{@link #probeOfFoldedLine}: the compiler has merged the line into other code. In {@code if (err) return;}, the
+ *       test of {@code err} stands in for the {@code return}.
  *   <li>{@link #probeOfCodeAround}: the series has deleted the line.
  *   <li>{@link #probeOfNeighbour}: any other statement or label, for which a statement of the same block stands in.
  * </ul>
@@ -207,8 +207,8 @@ final class NearbyProbes {
 
     /**
      * Returns the instructions of a statement or condition that is to stand in for a line. The result is {@link
-     * Probe#NOTHING_TO_RUN} for any other kind of unit. It is also {@code NO_CODE} if an {@code #if} could leave out the line
-     * and keep the unit, since the unit then proves nothing about the line.
+     * Probe#NOTHING_TO_RUN} for any other kind of unit. It is also {@code NOTHING_TO_RUN} if an {@code #if} could leave
+     * out the line and keep the unit, since the unit then proves nothing about the line.
      */
     private Probe standInCode(SourceFile file, Unit unit, int line) {
         boolean isCode = unit.is(Kind.STATEMENT, Kind.CONTROL) && !unit.doesNothing();

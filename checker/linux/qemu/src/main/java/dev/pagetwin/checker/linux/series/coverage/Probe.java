@@ -11,8 +11,8 @@ import java.util.stream.Stream;
  * The evidence for a piece of source: the piece counts as run if any one of these instructions has run.
  *
  * @param instructions the instructions, numbered as in the {@link LineTable}
- * @param whyNoInstructions why there are no instructions; {@link Reason#NONE} if there are some, or if the source is not
- *     executable
+ * @param whyNoInstructions why there are no instructions; {@link Reason#NONE} if there are some, or if the source is
+ *     not executable
  */
 record Probe(Set<Integer> instructions, Reason whyNoInstructions) {
     /** The source is not executable, so coverage ignores it. */
@@ -32,7 +32,9 @@ record Probe(Set<Integer> instructions, Reason whyNoInstructions) {
         return new Probe(Set.of(), missing);
     }
 
-    /** Returns the union of probes. If none has an instruction, returns the first that is not {@link #NOTHING_TO_RUN}. */
+    /**
+     * Returns the union of probes. If none has an instruction, returns the first that is not {@link #NOTHING_TO_RUN}.
+     */
     static Probe union(Stream<Probe> probes) {
         Set<Integer> instructions = new HashSet<>();
         Probe first = NOTHING_TO_RUN;

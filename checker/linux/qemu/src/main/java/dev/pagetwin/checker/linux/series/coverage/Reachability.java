@@ -22,8 +22,8 @@ import java.util.function.Predicate;
  * calls. {@link ExecutorSource} knows which system calls the executor makes, and which files it opens.
  *
  * <p>The search goes from the code to its callers, then to the callers of those, and so on. Direct calls are read from
- * the binary ({@link KernelCallGraph}). Where a function's address is taken, or it has no instructions, the search follows
- * its name through the source. The code is unreachable if every chain has a dead end:
+ * the binary ({@link KernelCallGraph}). Where a function's address is taken, or it has no instructions, the search
+ * follows its name through the source. The code is unreachable if every chain has a dead end:
  *
  * <ul>
  *   <li>a function that nothing refers to, or
