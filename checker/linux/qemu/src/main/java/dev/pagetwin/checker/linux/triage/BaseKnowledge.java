@@ -102,9 +102,11 @@ final class BaseKnowledge {
         Signature signature = finding.signature();
         return covers(finding)
                 || examples.containsKey(finding.failure().identity())
-                || baseline.stream()
-                        .anyMatch(known ->
-                                known.title().equals(signature.title()) && missingPrerequisites(known, signature) <= 1);
+                || baseline.stream().anyMatch(known -> almostCovers(known, signature));
+    }
+
+    private static boolean almostCovers(Signature known, Signature signature) {
+        return known.title().equals(signature.title()) && missingPrerequisites(known, signature) <= 1;
     }
 
     private static long missingPrerequisites(Signature needed, Signature present) {

@@ -14,8 +14,8 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides which problems of a user's own test program a patch is to blame for. The record is the result, and
- * {@link #of} does the work. The <i>base</i> is the kernel without the patch.
+ * The problems of a user's own test program, each with whether the patch is to blame for it. {@link #of} finds them by
+ * running the program on the tested kernel and on the base, the kernel without the patch.
  *
  * <p>A problem is either a failure of the kernel that {@link ProgramMonitor} has found, or a <i>complaint</i> of the
  * program itself, such as a failed KTAP case. Both can depend on timing, which any patch changes. So the program is
@@ -37,12 +37,12 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
     private static final int STARTS_OF_KERNEL_FAILURE = 2;
 
     /**
-     * Runs the program at start time number {@code start}, with a leak check if {@code leaks} is set. See
+     * Runs the program at start time number {@code start}, with a leak check if {@code checksLeaks} is set. See
      * {@link ProgramMonitor#run}.
      */
     @FunctionalInterface
     public interface Kernel {
-        Execution run(int start, boolean leaks);
+        Execution run(int start, boolean checksLeaks);
     }
 
     /** Whose failure it is. */
@@ -69,25 +69,39 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
 
     /** Runs the program, and decides who is to blame for each of its problems. {@code base} is null without a patch. */
     public static ProgramJudge of(Kernel tested, @Nullable Kernel base) {
-        Execution run = tested.run(/* start= */ 0, /* leaks= */ true);
+        Execution run = tested.run(/* start= */ 0, /* checksLeaks= */ true);
         // If the program ended and the kernel failed, the failure may have needed the repetitions of the leak check.
-        boolean leaks = run.hasEnded() && !run.failures().isEmpty();
-        Runs patched = new Runs(tested, leaks, new ArrayList<>(List.of(run)));
-        Runs unpatched = base == null ? null : new Runs(base, leaks, new ArrayList<>());
+        boolean checksLeaks = run.hasEnded() && !run.failures().isEmpty();
+        Runs patched = new Runs(tested, checksLeaks, new ArrayList<>(List.of(run)));
+        Runs unpatched = base == null ? null : new Runs(base, checksLeaks, new ArrayList<>());
         Execution onBase = unpatched == null ? null : unpatched.at(0);
 
-        // First the failures of the kernel, and then the complaints of the program.
-        List<Problem> problems = new ArrayList<>();
-        for (Failure failure : run.failures()) {
-            Predicate<Execution> shows = other -> other.failures().stream()
-                    .anyMatch(found -> found.sameAs(failure) && found.amount() >= failure.amount());
-            int requiredRepeats = base == null ? 1 : STARTS_OF_KERNEL_FAILURE;
-            Blame blame = blame(patched, unpatched, shows, requiredRepeats);
-            problems.add(new Problem(failure.title(), failure.text(), failure, blame));
-        }
+        List<Problem> problems = new ArrayList<>(judgeKernelFailures(run, patched, unpatched));
         // The reference tells which test cases should pass. It is the output on the base, if the program has finished
         // there.
         TestOutput reference = TestOutput.of(onBase == null || !onBase.hasEnded() ? run : onBase);
+        problems.addAll(judgeComplaints(run, reference, patched, unpatched));
+        return new ProgramJudge(run, onBase, problems);
+    }
+
+    private static List<Problem> judgeKernelFailures(Execution run, Runs patched, @Nullable Runs unpatched) {
+        List<Problem> problems = new ArrayList<>();
+        int requiredRepeats = unpatched == null ? 1 : STARTS_OF_KERNEL_FAILURE;
+        for (Failure failure : run.failures()) {
+            Blame blame = blame(patched, unpatched, other -> hasFailure(other, failure), requiredRepeats);
+            problems.add(new Problem(failure.title(), failure.text(), failure, blame));
+        }
+        return problems;
+    }
+
+    /** Whether a run has the same failure and, for a leak, leaks at least as much. */
+    private static boolean hasFailure(Execution run, Failure failure) {
+        return run.failures().stream().anyMatch(found -> found.sameAs(failure) && found.amount() >= failure.amount());
+    }
+
+    private static List<Problem> judgeComplaints(
+            Execution run, TestOutput reference, Runs patched, @Nullable Runs unpatched) {
+        List<Problem> problems = new ArrayList<>();
         Map<Execution, Map<String, String>> complaintsByRun = new IdentityHashMap<>();
         complaints(run, reference).forEach((name, text) -> {
             Predicate<Execution> shows = other -> complaintsByRun
@@ -95,7 +109,7 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
                     .containsKey(name);
             problems.add(new Problem(name, text, /* failure= */ null, blame(patched, unpatched, shows, STARTS)));
         });
-        return new ProgramJudge(run, onBase, problems);
+        return problems;
     }
 
     /**
@@ -147,10 +161,10 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
     /**
      * The runs of one kernel, by start time. Each is made when it is first needed, and they must be asked for in order.
      */
-    private record Runs(Kernel kernel, boolean leaks, List<Execution> done) {
+    private record Runs(Kernel kernel, boolean checksLeaks, List<Execution> done) {
         Execution at(int start) {
             if (start == done.size()) {
-                done.add(kernel.run(start, leaks));
+                done.add(kernel.run(start, checksLeaks));
             }
             return done.get(start);
         }

@@ -30,10 +30,16 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
      * The wait status of a program that exits with {@code KSFT_SKIP}, which is 4. The exit code is the second byte of a
      * wait status.
      */
-    private static final int SKIP_STATUS = 4 << Byte.SIZE;
+    private static final int SKIP_WAIT_STATUS = 4 << Byte.SIZE;
 
     /** The bits of a wait status that hold the signal. */
     private static final int SIGNAL_MASK = 0x7f;
+
+    /** A result line such as {@code ok 3 name # SKIP no swap}. */
+    private static final String SKIP_DIRECTIVE = "(?i).*# *(SKIP|TODO)\\b.*";
+
+    /** A result line such as {@code not ok 3 name # XFAIL}. */
+    private static final String XFAIL_DIRECTIVE = "(?i).*# *XFAIL\\b.*";
 
     private static final int NO_PLAN = -1;
 
@@ -50,12 +56,12 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
     /** Reads the output and the wait status of a run. Lines that are not KTAP are ignored. */
     public static TestOutput of(Execution run) {
         SortedMap<Integer, Case> cases = new TreeMap<>();
-        int plan = NO_PLAN;
+        int plannedCases = NO_PLAN;
         boolean bailedOut = false;
         for (String line : run.output().lines().toList()) {
             Matcher result = RESULT.matcher(line);
             Matcher planned = PLAN.matcher(line);
-            if (result.matches() && isResultLine(line, result.group(2) != null, plan != NO_PLAN)) {
+            if (result.matches() && isResultLine(line, result.group(2) != null, plannedCases != NO_PLAN)) {
                 String number = result.group(2);
                 // A child process repeats its parent's numbers. The later line replaces the earlier line, unless that
                 // reports a failure.
@@ -64,15 +70,15 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
                         new Case(reported(line), line),
                         (first, second) -> first.reported == KtapResult.NOT_OK ? first : second);
             } else if (planned.matches()) {
-                plan = Integer.parseInt(String.valueOf(planned.group(1)));
+                plannedCases = Integer.parseInt(String.valueOf(planned.group(1)));
             } else if (line.startsWith("Bail out!")) {
                 bailedOut = true;
             }
         }
         long status = run.waitStatus();
         // The plan "1..0" is KTAP's way to skip a whole test.
-        boolean skipped = status == SKIP_STATUS || plan == 0;
-        return new TestOutput(cases, ending(status, cases.values(), plan, bailedOut), skipped);
+        boolean skipped = status == SKIP_WAIT_STATUS || plannedCases == 0;
+        return new TestOutput(cases, ending(status, cases.values(), plannedCases, bailedOut), skipped);
     }
 
     /**
@@ -85,14 +91,14 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
 
     /** The result in a line. The directives SKIP and TODO make it a skip, and an expected failure (XFAIL) passes. */
     private static KtapResult reported(String line) {
-        if (line.matches("(?i).*# *(SKIP|TODO)\\b.*")) {
+        if (line.matches(SKIP_DIRECTIVE)) {
             return KtapResult.SKIP;
         }
-        return line.startsWith("ok") || line.matches("(?i).*# *XFAIL\\b.*") ? KtapResult.OK : KtapResult.NOT_OK;
+        return line.startsWith("ok") || line.matches(XFAIL_DIRECTIVE) ? KtapResult.OK : KtapResult.NOT_OK;
     }
 
     /** Says what is wrong with the way a program has ended, beyond what its cases say; empty if nothing is. */
-    private static String ending(long status, Collection<Case> cases, int plan, boolean bailedOut) {
+    private static String ending(long status, Collection<Case> cases, int plannedCases, boolean bailedOut) {
         if (status < 0) {
             // The kernel has failed before the program could end.
             return "";
@@ -101,16 +107,16 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
         if (wasKilledBySignal) {
             return Signals.ending(status);
         }
-        if (cases.size() < plan && status != SKIP_STATUS) {
-            return (bailedOut ? "bailed out" : "ended") + " after " + cases.size() + " of " + plan + " cases";
+        if (cases.size() < plannedCases && status != SKIP_WAIT_STATUS) {
+            return (bailedOut ? "bailed out" : "ended") + " after " + cases.size() + " of " + plannedCases + " cases";
         }
         boolean failed = cases.stream().anyMatch(result -> result.reported == KtapResult.NOT_OK);
         if (bailedOut) {
             // Selftests also bail out to sum up their failed cases.
-            return failed && plan != NO_PLAN ? "" : "bailed out";
+            return failed && plannedCases != NO_PLAN ? "" : "bailed out";
         }
         // A failed case explains an exit code other than 0.
-        return failed || status == 0 || status == SKIP_STATUS ? "" : Signals.ending(status);
+        return failed || status == 0 || status == SKIP_WAIT_STATUS ? "" : Signals.ending(status);
     }
 
     /** Whether some case has passed. A program without cases passes by ending normally. */

@@ -34,28 +34,26 @@ public final class Bisection {
     private final List<Series.Patch> patches;
     private final Hint hint;
     private final Set<Integer> untestable = new HashSet<>();
-    /** The latest version that is known to be good. */
-    private int good;
-    /** The earliest version that is known to be bad. */
-    private int bad;
+    private int lastGood;
+    private int firstBad;
 
     /** {@code patches} has at least one element. */
     public Bisection(List<Series.Patch> patches, Hint hint) {
         this.patches = patches;
         this.hint = hint;
-        this.bad = patches.size();
+        this.firstBad = patches.size();
     }
 
     /** Whether a test of this version could narrow the search. */
     public boolean canUse(int version) {
-        return good < version && version < bad && !untestable.contains(version);
+        return lastGood < version && version < firstBad && !untestable.contains(version);
     }
 
     /** Records the test of a version that the search {@link #canUse}. */
     public void mark(int version, Mark mark) {
         switch (mark) {
-            case GOOD -> good = version;
-            case BAD -> bad = version;
+            case GOOD -> lastGood = version;
+            case BAD -> firstBad = version;
             case UNTESTABLE -> untestable.add(version);
         }
     }
@@ -63,7 +61,7 @@ public final class Bisection {
     /** The hint's patches that no test has cleared, in ascending order. */
     public List<Integer> suspects() {
         return hint.patches().stream()
-                .filter(patch -> good < patch && patch <= bad)
+                .filter(patch -> lastGood < patch && patch <= firstBad)
                 .sorted()
                 .toList();
     }
@@ -74,8 +72,8 @@ public final class Bisection {
      */
     public OptionalInt next() {
         List<Integer> suspects = suspects();
-        int middle = suspects.isEmpty() ? (good + bad) / 2 : suspects.get((suspects.size() - 1) / 2);
-        return IntStream.range(good, bad)
+        int middle = suspects.isEmpty() ? (lastGood + firstBad) / 2 : suspects.get((suspects.size() - 1) / 2);
+        return IntStream.range(lastGood, firstBad)
                 .filter(this::canUse)
                 .boxed()
                 .sorted(Comparator.comparingInt(version -> Math.abs(version - middle)))
@@ -85,23 +83,27 @@ public final class Bisection {
 
     /**
      * Returns the guilty patch if the tests have found it. Otherwise the result names the remaining range and its
-     * suspects. A {@link Culprit} counts patches from 0, hence the subtractions of 1.
+     * suspects.
      */
     public Culprit culprit() {
-        if (bad == good + 1) {
-            return new Culprit(bad - 1, name(bad));
+        if (firstBad == lastGood + 1) {
+            return culpritAt(firstBad, name(firstBad));
         }
-        String range = "one of " + (good + 1) + " to " + bad
+        String range = "one of " + (lastGood + 1) + " to " + firstBad
                 + (next().isEmpty() ? " (the kernels between them could not be built or run)" : " (not bisected)");
         List<Integer> suspects = suspects();
         if (suspects.isEmpty()) {
-            return new Culprit(bad - 1, range);
+            return culpritAt(firstBad, range);
         }
         String names = suspects.size() == 1
                 ? name(suspects.get(0))
                 : suspects.stream().map(Object::toString).collect(Collectors.joining(" or "));
-        return new Culprit(
-                suspects.get(0) - 1, range + "; their lines that ran " + hint.where() + " are from " + names);
+        return culpritAt(suspects.get(0), range + "; their lines that ran " + hint.where() + " are from " + names);
+    }
+
+    private static Culprit culpritAt(int patch, String text) {
+        int indexFromZero = patch - 1;
+        return new Culprit(indexFromZero, text);
     }
 
     private String name(int patch) {

@@ -22,6 +22,9 @@ record Git(Path directory, Path scratch) {
     /** The name of the index in the scratch directory. git refreshes this one instead of the user's. */
     static final String INDEX = "index";
 
+    /** The standard input of a command that reads none. */
+    static final String NO_INPUT = "";
+
     /** Runs git without hooks, and without the user's settings that would change its output or write files. */
     private static final String SCRIPT = """
             unset GIT_DIR GIT_WORK_TREE GIT_DIFF_OPTS
@@ -73,6 +76,7 @@ record Git(Path directory, Path scratch) {
 
     /** Returns git's error messages without their prefix, or else the result's one-line summary. */
     static List<String> errors(Subprocess.Result result) {
+        // "error: while searching for:" only introduces the context of a failed hunk, which has an error of its own.
         List<String> errors = result.err()
                 .lines()
                 .filter(line -> line.matches("(error|fatal): (?!while searching).*"))

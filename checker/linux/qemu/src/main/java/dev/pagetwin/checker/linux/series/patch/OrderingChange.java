@@ -26,7 +26,7 @@ public record OrderingChange(String path, String primitive) {
     private static final Pattern INSTRUCTION =
             Pattern.compile("\\b(dmb|dsb|isb|(ldar|ldapr|ldaxr|stlr|stlxr)[bh]?)\\b");
 
-    /** The kernel's ordering macros. */
+    /** The kernel's ordering macros, such as READ_ONCE, smp_wmb, atomic_read_acquire and rcu_dereference. */
     private static final Pattern MACRO = Pattern.compile(String.join(
             "|",
             "_*(READ|WRITE)_ONCE(_NOCHECK)?",
@@ -47,8 +47,8 @@ public record OrderingChange(String path, String primitive) {
             Set<String> primitives = new LinkedHashSet<>();
             for (int i = 0; i < words.size(); i++) {
                 String word = words.get(i);
-                boolean called = i + 1 < words.size() && words.get(i + 1).equals("(");
-                if (called && MACRO.matcher(word).matches()) {
+                boolean isCalled = i + 1 < words.size() && words.get(i + 1).equals("(");
+                if (isCalled && MACRO.matcher(word).matches()) {
                     primitives.add(word);
                 } else if (inlineAssembly || Token.isName(word)) {
                     // In a string of inline assembly, an escape such as \n separates words.
@@ -74,8 +74,8 @@ public record OrderingChange(String path, String primitive) {
     }
 
     private static Set<String> changedPrimitives(Series.FileChange file) {
-        Map<String, List<Statement>> before = byDefinition(SourceFile.of(file.path(), file.before()));
-        Map<String, List<Statement>> after = byDefinition(SourceFile.of(file.path(), file.after()));
+        Map<String, List<Statement>> before = statementsByDefinition(SourceFile.of(file.path(), file.before()));
+        Map<String, List<Statement>> after = statementsByDefinition(SourceFile.of(file.path(), file.after()));
         Set<String> names = new LinkedHashSet<>(before.keySet());
         names.addAll(after.keySet());
         Set<String> primitives = new LinkedHashSet<>();
@@ -91,7 +91,7 @@ public record OrderingChange(String path, String primitive) {
     }
 
     /** The statements of each function and macro, by its name. */
-    private static Map<String, List<Statement>> byDefinition(SourceFile file) {
+    private static Map<String, List<Statement>> statementsByDefinition(SourceFile file) {
         Map<String, List<Statement>> statements = new LinkedHashMap<>();
         for (Unit unit : file.units()) {
             if (!unit.structural()) {
@@ -109,7 +109,7 @@ public record OrderingChange(String path, String primitive) {
      * Returns the added and the deleted statements, and also each statement that another statement has moved across.
      */
     private static Set<Statement> changedOrCrossed(List<Statement> oldStatements, List<Statement> newStatements) {
-        Set<Statement> changed = difference(oldStatements, newStatements);
+        Set<Statement> changed = withUnequalCounts(oldStatements, newStatements);
         List<Statement> keptBefore = oldStatements.stream()
                 .filter(statement -> !changed.contains(statement))
                 .toList();
@@ -118,9 +118,9 @@ public record OrderingChange(String path, String primitive) {
                 .toList();
         for (int i = 0; i < keptBefore.size(); i++) {
             Statement statement = keptBefore.get(i);
-            // A statement was not crossed if it keeps its position, and has the same statements before it.
+            // No statement has moved across this one if it keeps its position, and has the same statements before it.
             boolean staysInPlace = statement.equals(keptAfter.get(i))
-                    && difference(keptBefore.subList(0, i), keptAfter.subList(0, i))
+                    && withUnequalCounts(keptBefore.subList(0, i), keptAfter.subList(0, i))
                             .isEmpty();
             if (!staysInPlace) {
                 changed.add(statement);
@@ -130,7 +130,7 @@ public record OrderingChange(String path, String primitive) {
     }
 
     /** The statements that occur more often in one list than in the other. */
-    private static Set<Statement> difference(List<Statement> first, List<Statement> second) {
+    private static Set<Statement> withUnequalCounts(List<Statement> first, List<Statement> second) {
         Map<Statement, Integer> surplus = new LinkedHashMap<>();
         first.forEach(statement -> surplus.merge(statement, 1, Integer::sum));
         second.forEach(statement -> surplus.merge(statement, -1, Integer::sum));

@@ -24,7 +24,7 @@ import java.util.zip.GZIPInputStream;
  */
 record PatchFiles(Git git, Notes notes) {
     private static final String QUILT_SERIES = "series";
-    private static final List<String> MAILDIR = List.of("cur", "new");
+    private static final List<String> MAILDIR_SUBDIRECTORIES = List.of("cur", "new");
     private static final Pattern HIDDEN_OR_BACKUP = Pattern.compile("\\..*|.*(~|\\.orig|\\.rej)");
     private static final Pattern DIGITS = Pattern.compile("\\d+");
     /** The longest file name. Numbers are padded to this width for sorting. */
@@ -37,12 +37,12 @@ record PatchFiles(Git git, Notes notes) {
     /**
      * Reads a file, a maildir, a quilt series or a directory of patches.
      *
-     * @return groups of mails. {@link MailThread} may reorder or replace mails only within a group. A quilt series
+     * @return groups of mails. {@link PatchSelection} may reorder or replace mails only within a group. A quilt series
      *     fixes the order, so each of its files is a group; any other input is one group.
      */
     List<List<PatchMail>> read(Path path) throws IOException {
         if (Files.isDirectory(path)) {
-            boolean maildir = MAILDIR.stream().map(path::resolve).allMatch(Files::isDirectory);
+            boolean maildir = MAILDIR_SUBDIRECTORIES.stream().map(path::resolve).allMatch(Files::isDirectory);
             return maildir ? List.of(readMaildir(path)) : readDirectory(path);
         }
         List<PatchMail> mails = mails(path);
@@ -55,7 +55,7 @@ record PatchFiles(Git git, Notes notes) {
 
     private List<PatchMail> readMaildir(Path maildir) throws IOException {
         List<PatchMail> mails = new ArrayList<>();
-        for (String subdirectory : MAILDIR) {
+        for (String subdirectory : MAILDIR_SUBDIRECTORIES) {
             read(maildir.resolve(subdirectory)).forEach(mails::addAll);
         }
         return mails;
@@ -64,9 +64,9 @@ record PatchFiles(Git git, Notes notes) {
     private List<List<PatchMail>> readDirectory(Path directory) throws IOException {
         Path quilt = directory.resolve(QUILT_SERIES);
         boolean hasQuiltSeries = Files.isRegularFile(quilt);
-        List<Path> entries = entries(directory);
+        List<Path> entries = sortedEntries(directory);
         List<Path> files = hasQuiltSeries
-                ? listedIn(quilt)
+                ? filesListedIn(quilt)
                 : entries.stream().filter(PatchFiles::mayBePatch).toList();
         for (Path entry : entries) {
             boolean isUsed = entry.equals(quilt) || files.stream().anyMatch(file -> file.startsWith(entry));
@@ -89,17 +89,21 @@ record PatchFiles(Git git, Notes notes) {
     }
 
     /** Lists a directory by name, with numbers by value: 2-b.patch comes before 10-a.patch. */
-    private static List<Path> entries(Path directory) throws IOException {
-        Comparator<Path> byPaddedName = Comparator.comparing(file -> DIGITS.matcher(Directories.name(file))
-                .replaceAll(digits -> "0".repeat(LONGEST_NAME - digits.group().length()) + digits.group()));
+    private static List<Path> sortedEntries(Path directory) throws IOException {
+        Comparator<Path> byPaddedName = Comparator.comparing(PatchFiles::nameWithPaddedNumbers);
         try (Stream<Path> entries = Files.list(directory)) {
             // The first sort decides between names that are equal after padding, such as 01.patch and 1.patch.
             return entries.sorted().sorted(byPaddedName).toList();
         }
     }
 
+    private static String nameWithPaddedNumbers(Path file) {
+        return DIGITS.matcher(Directories.name(file))
+                .replaceAll(digits -> "0".repeat(LONGEST_NAME - digits.group().length()) + digits.group());
+    }
+
     /** Returns the files that a quilt series file lists, one on each line. Comments and the option -p1 are ignored. */
-    private static List<Path> listedIn(Path quilt) throws IOException {
+    private static List<Path> filesListedIn(Path quilt) throws IOException {
         List<Path> files = new ArrayList<>();
         List<String> lines =
                 Git.utf8(Files.readString(quilt, ISO_8859_1)).lines().toList();

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * the first line and after the last, all lines are empty strings.
  */
 final class PatchLines {
-    private static final int UNKNOWN_LINE_NUMBER = 0;
+    static final int UNKNOWN_LINE_NUMBER = 0;
 
     /** The lines of the text. Each character stands for one byte, which {@link Git#utf8} decodes for messages. */
     private final List<String> lines;

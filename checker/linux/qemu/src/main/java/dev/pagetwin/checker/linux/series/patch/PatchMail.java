@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 
 /**
  * One mail of a series, decoded with {@code git mailsplit} and {@code git mailinfo}. A plain diff is treated as a mail
- * whose subject is its file name. Raw texts have one character for each byte.
+ * whose subject is its file name. The diff is kept undecoded, with one character for each byte.
  *
  * @param id the Message-ID, or empty
  * @param references the ids of the mails above it in its thread; the last is its parent
@@ -44,6 +44,7 @@ record PatchMail(
     /** The part of a Date header such as {@code 5 Jan 2026 12:00:00 +0100}. */
     private static final Pattern DATE = Pattern.compile("\\d{1,2} \\w{3} \\d{4} [\\d:]{5,8}( [+-]\\d{4})?");
 
+    /** The commit ID in a line such as {@code base-commit: 1a2b3c4}. */
     private static final Pattern BASE_COMMIT = Pattern.compile("(?m)(?<=^base-commit: )[0-9a-f]{7,64}\\b");
 
     /** Decodes an mbox, a mail or a diff. */
@@ -90,14 +91,16 @@ record PatchMail(
         return new PatchMail(
                 subject.isEmpty() ? SubjectLine.untagged(name) : SubjectLine.of(subject),
                 firstMatch(ID, header(mail, "Message-ID")),
-                ID.matcher(header(mail, "References") + header(mail, "In-Reply-To"))
-                        .results()
-                        .map(MatchResult::group)
-                        .toList(),
+                ancestorIds(mail),
                 date(header(mail, "Date")),
                 firstMatch(BASE_COMMIT, message + diff),
                 patch,
                 lineOf(patch, input));
+    }
+
+    private static List<String> ancestorIds(String mail) {
+        String headers = header(mail, "References") + header(mail, "In-Reply-To");
+        return ID.matcher(headers).results().map(MatchResult::group).toList();
     }
 
     /** Returns the text to apply, given the two parts into which git has split a mail. */
@@ -108,17 +111,19 @@ record PatchMail(
         }
         // In a mail without a "---" separator, git also leaves the first file's diff in the message if its header is
         // damaged. Keep that part, so that DiffParser sees it.
-        boolean cutTooLate =
+        boolean messageHasPartOfDiff =
                 !diff.startsWith("---\n") && FILE_WITH_HUNK.matcher(message).find();
-        return cutTooLate ? message + diff : diff;
+        return messageHasPartOfDiff ? message + diff : diff;
     }
 
-    /** Returns the number of the line at which a part starts in a text, or 0 if it does not occur. */
+    /** Returns the number of the line at which a part starts in a text, if it occurs there. */
     private static int lineOf(String part, String text) {
         int offset = text.indexOf(part);
-        return offset < 0
-                ? 0
-                : 1 + (int) text.chars().limit(offset).filter(c -> c == '\n').count();
+        if (offset < 0) {
+            return PatchLines.UNKNOWN_LINE_NUMBER;
+        }
+        long newlinesBefore = text.chars().limit(offset).filter(c -> c == '\n').count();
+        return 1 + (int) newlinesBefore;
     }
 
     /** Returns the value of a mail's header with its continuation lines, or an empty string. */
@@ -155,11 +160,13 @@ record PatchMail(
         return Diff.occursIn(diff);
     }
 
-    /**
-     * Returns 1 if this mail replies to the other, 2 if it replies to a reply, and so on; 0 if {@code other} is no
-     * ancestor of this mail.
-     */
-    int distanceFrom(PatchMail other) {
-        return references.contains(other.id) ? references.size() - references.lastIndexOf(other.id) : 0;
+    /** Whether this mail replies to the other, directly or not. */
+    boolean hasAncestor(PatchMail other) {
+        return references.contains(other.id);
+    }
+
+    /** Returns 1 if this mail replies to the ancestor, 2 if it replies to a reply to the ancestor, and so on. */
+    int distanceFrom(PatchMail ancestor) {
+        return references.size() - references.lastIndexOf(ancestor.id);
     }
 }

@@ -17,7 +17,10 @@ import java.util.stream.Collectors;
  * and of each patch to {@link Versions}, and writes nothing to the checkout.
  */
 final class Repository {
-    /** The untracked files that count as part of the uncommitted changes: sources and build files. */
+    /**
+     * The untracked files that count as part of the uncommitted changes: sources and build files, such as swap.c or
+     * Kconfig.debug.
+     */
     private static final Pattern SOURCE =
             Pattern.compile(".*\\.([chS]|rs)|(.*/)?(Makefile|Kbuild|Kconfig)(\\.(?!orig|rej)\\w+)?");
 
@@ -30,7 +33,7 @@ final class Repository {
         this.git = git;
         this.name = name;
         Path index = Path.of(
-                Git.utf8(git.output(name, "", "rev-parse", "--absolute-git-dir"))
+                Git.utf8(git.output(name, Git.NO_INPUT, "rev-parse", "--absolute-git-dir"))
                         .strip(),
                 "index");
         if (Files.exists(index)) {
@@ -41,18 +44,14 @@ final class Repository {
     /** Adds the staged and unstaged changes and the new source files as one patch, if there are any. */
     void uncommitted(Versions versions) throws IOException {
         boolean hasCommits =
-                git.run(/* input= */ "", "rev-parse", "--verify", "HEAD").succeeded();
+                git.run(Git.NO_INPUT, "rev-parse", "--verify", "HEAD").succeeded();
         if (!hasCommits) {
             return;
         }
         Map<String, Overlay.Entry> base = filesThatDiffer("HEAD");
         Path tree = git.directory();
-        for (String path : Git.fields(git.output(name, "", "ls-files", "-z", "--others", "--exclude-standard"))) {
-            // An untracked source file is new, so the base lacks it. Skip files that a build has generated, and files
-            // whose top-level directory holds no sources.
-            if (SOURCE.matcher(path).matches()
-                    && TreeFiles.isSource(tree.resolve(path.split("/")[0]))
-                    && !TreeFiles.isOutput(path, file -> Files.exists(tree.resolve(file)))) {
+        for (String path : Git.fields(git.output(name, Git.NO_INPUT, "ls-files", "-z", "--others", "--exclude-standard"))) {
+            if (isNewSourceFile(tree, path)) {
                 base.putIfAbsent(path, Versions.ABSENT);
             }
         }
@@ -64,6 +63,15 @@ final class Repository {
             versions.base(base);
             versions.patch(name, disk);
         }
+    }
+
+    /** Whether an untracked file is part of the kernel's sources, and no output of a build or of pagetwin. */
+    private static boolean isNewSourceFile(Path tree, String path) {
+        if (!SOURCE.matcher(path).matches()) {
+            return false;
+        }
+        Path topLevelEntry = tree.resolve(path.split("/")[0]);
+        return TreeFiles.isSource(topLevelEntry) && !TreeFiles.isOutput(path, file -> Files.exists(tree.resolve(file)));
     }
 
     /**
@@ -93,7 +101,7 @@ final class Repository {
     private List<Commit> commits() throws IOException {
         String log = git.output(
                 name,
-                "",
+                Git.NO_INPUT,
                 "log",
                 "--reverse",
                 "--first-parent",
@@ -116,12 +124,15 @@ final class Repository {
     private Map<String, Overlay.Entry> filesThatDiffer(String... commits) throws IOException {
         String command =
                 "diff --raw -z --no-abbrev --no-renames --ignore-submodules " + String.join(" ", commits) + " --";
-        List<String> fields = Git.fields(git.output(name, "", command.split(" ")));
+        List<String> fields = Git.fields(git.output(name, Git.NO_INPUT, command.split(" ")));
         List<Blob> changed = new ArrayList<>();
         for (int i = 0; i < fields.size(); i += 2) {
             // The fields alternate between ":OLD_MODE NEW_MODE OLD_ID NEW_ID STATUS" and the path.
             String[] modesAndIds = fields.get(i).split(" ");
-            changed.add(new Blob(fields.get(i + 1), kind(modesAndIds[0]), modesAndIds[2]));
+            String oldMode = modesAndIds[0];
+            String oldId = modesAndIds[2];
+            String path = fields.get(i + 1);
+            changed.add(new Blob(path, kind(oldMode), oldId));
         }
         return contents(changed);
     }

@@ -19,11 +19,11 @@ import java.util.stream.IntStream;
  */
 public record Series(
         String description, Overlay base, List<Patch> patches, List<FileChange> changes, List<String> notes) {
-    /** For {@link #originsOfLine}: a patch has added a line if the file has more copies of that line afterwards. */
-    private static final int ADDED = 1;
-
-    /** For {@link #originsOfLine}: a patch has deleted a line if the file has fewer copies of that line afterwards. */
-    private static final int DELETED = -1;
+    /** How a patch changes the number of copies of a line in a file. */
+    private enum LineEdit {
+        ADDED,
+        DELETED
+    }
 
     public Series(String description, Overlay base, List<Patch> patches, List<FileChange> changes) {
         this(description, base, patches, changes, List.of());
@@ -69,22 +69,24 @@ public record Series(
     }
 
     /**
-     * Finds the patches that may have made some changes of a hunk, and returns their numbers, from 1. The text of the
-     * lines is compared. A patch counts if it adds a line with the text of a given line, or if it deletes a line with
-     * the text of an old line of the hunk. A line that was only moved may come from any patch to the file.
+     * Traces a hunk of the whole series back to the single patches that may have made it, much like {@code git blame}.
+     * Returns their numbers, counted from 1.
      *
-     * @param numbers lines of the patched file, counted from 1; those outside the hunk are ignored
+     * <p>Lines are compared by their text. A patch counts if it adds one of the given lines, or deletes one of the
+     * hunk's old lines. A line that was only moved may come from any patch to the file.
+     *
+     * @param lineNumbers lines of the patched file, counted from 1; those outside the hunk are ignored
      */
-    public Set<Integer> origins(FileChange file, Hunk hunk, List<Integer> numbers) {
+    public Set<Integer> origins(FileChange file, Hunk hunk, List<Integer> lineNumbers) {
         // The file's lines in the base, and after each patch.
         List<List<String>> versions = IntStream.rangeClosed(0, patches.size())
-                .mapToObj(applied -> lines(file, applied))
+                .mapToObj(applied -> linesAfterPatches(file, applied))
                 .toList();
         List<String> patched = versions.get(patches.size());
         Set<Integer> origins = new TreeSet<>();
-        for (int number : numbers) {
+        for (int number : lineNumbers) {
             if (hunk.newFirst() <= number && number <= Math.min(hunk.newLast(), patched.size())) {
-                origins.addAll(originsOfLine(patched.get(number - 1), ADDED, versions));
+                origins.addAll(originsOfLine(patched.get(number - 1), LineEdit.ADDED, versions));
             }
         }
         // Deleted lines without a letter or digit, such as a lone brace, are too common to trace.
@@ -92,17 +94,16 @@ public record Series(
                 .skip(hunk.oldFirst() - 1)
                 .limit(hunk.oldCount())
                 .filter(line -> line.chars().anyMatch(Character::isLetterOrDigit))
-                .forEach(line -> origins.addAll(originsOfLine(line, DELETED, versions)));
+                .forEach(line -> origins.addAll(originsOfLine(line, LineEdit.DELETED, versions)));
         return origins;
     }
 
     /**
      * Returns the patches that add or delete a line, or else all patches that change the file.
      *
-     * @param sign {@link #ADDED} or {@link #DELETED}
      * @param versions the file's lines in the base, and after each patch
      */
-    private static List<Integer> originsOfLine(String line, int sign, List<List<String>> versions) {
+    private static List<Integer> originsOfLine(String line, LineEdit edit, List<List<String>> versions) {
         List<Integer> editingFile = new ArrayList<>();
         List<Integer> editingLine = new ArrayList<>();
         for (int patch = 1; patch < versions.size(); patch++) {
@@ -111,7 +112,8 @@ public record Series(
             if (!before.equals(after)) {
                 editingFile.add(patch);
                 int addedCopies = Collections.frequency(after, line) - Collections.frequency(before, line);
-                if (Integer.signum(addedCopies) == sign) {
+                boolean makesEdit = edit == LineEdit.ADDED ? addedCopies > 0 : addedCopies < 0;
+                if (makesEdit) {
                     editingLine.add(patch);
                 }
             }
@@ -120,7 +122,7 @@ public record Series(
     }
 
     /** The lines of a file after the first {@code applied} patches. */
-    private List<String> lines(FileChange file, int applied) {
+    private List<String> linesAfterPatches(FileChange file, int applied) {
         Overlay version = applied == 0 ? base : patches.get(applied - 1).after();
         Overlay.Entry entry = version.files().get(file.path());
         // An overlay has no entry for a file that is the same as on disk. If the base has no entry, the disk therefore

@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>Commits and uncommitted changes come from the checkout, through {@link Repository}.
- *   <li>Mails and diffs are read by {@link PatchFiles}. {@link MailThread} chooses their latest versions, and
+ *   <li>Mails and diffs are read by {@link PatchFiles}. {@link PatchSelection} chooses their latest versions, and
  *       {@link ScratchTree} applies those to temporary copies of the files that they touch.
  * </ul>
  *
@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class SeriesReader {
     /** The number of digits of a commit ID that notes show. */
-    private static final int SHORT_ID = 12;
+    private static final int SHORT_ID_DIGITS = 12;
 
     /** A git range: {@code A..B} or {@code COMMIT^!}. Two dots before a slash are part of a path. */
     private static final String GIT_RANGE = ".*(\\.\\.(?!/).*|\\^!)";
@@ -45,17 +45,17 @@ public final class SeriesReader {
     /**
      * Reads a series, without writing to the tree or its repository.
      *
-     * @param spec a diff or an mbox (gzipped or not), a pipe, a directory of patches, {@code -} for stdin, or a git
+     * @param source a diff or an mbox (gzipped or not), a pipe, a directory of patches, {@code -} for stdin, or a git
      *     range; null for the uncommitted changes, which gives no patches if the tree is clean or not a checkout
      * @throws BadInput if there is no patch or a damaged one, or with every hunk that fails in the first patch that
      *     does not apply
      * @throws SetupException if the tree or a temporary file cannot be accessed
      */
-    public static Series read(Path tree, @Nullable String spec, InputStream stdin) {
+    public static Series read(Path tree, @Nullable String source, InputStream stdin) {
         try {
             Path scratch = Files.createTempDirectory("pagetwin-series").toRealPath();
             try {
-                return new SeriesReader(tree.toRealPath(), scratch).read(spec, stdin);
+                return new SeriesReader(tree.toRealPath(), scratch).read(source, stdin);
             } finally {
                 Directories.delete(scratch);
             }
@@ -64,53 +64,57 @@ public final class SeriesReader {
         }
     }
 
-    private Series read(@Nullable String spec, InputStream stdin) throws IOException {
-        String name = describe(spec);
-        if (spec == null) {
+    private Series read(@Nullable String source, InputStream stdin) throws IOException {
+        String name = describe(source);
+        if (source == null) {
             if (isCheckout()) {
                 new Repository(new Git(tree, git.scratch()), name).uncommitted(versions);
             }
-        } else if (spec.equals("-")) {
-            apply(name, List.of(new PatchFiles(git, notes).mails(name, stdin)));
-        } else if (!spec.isEmpty() && Files.isReadable(Path.of(spec))) {
-            apply(name, new PatchFiles(git, notes).read(Path.of(spec)));
-        } else if (!spec.matches(GIT_RANGE)) {
-            throw new BadInput(spec + ": no readable file; give a diff, an mbox, a directory, - or a git range");
+        } else if (source.equals("-")) {
+            chooseAndApply(name, List.of(new PatchFiles(git, notes).mails(name, stdin)));
+        } else if (!source.isEmpty() && Files.isReadable(Path.of(source))) {
+            chooseAndApply(name, new PatchFiles(git, notes).read(Path.of(source)));
+        } else if (!source.matches(GIT_RANGE)) {
+            throw new BadInput(source + ": no readable file; give a diff, an mbox, a directory, - or a git range");
         } else if (isCheckout()) {
             new Repository(new Git(tree, git.scratch()), name).range(versions);
         } else {
-            throw new BadInput(spec + ": a git range needs a checkout, and " + tree + " has no .git");
+            throw new BadInput(source + ": a git range needs a checkout, and " + tree + " has no .git");
         }
         return versions.series(name, notes.lines(), git);
     }
 
-    private static String describe(@Nullable String spec) {
-        if (spec == null) {
+    private static String describe(@Nullable String source) {
+        if (source == null) {
             return "uncommitted changes";
         }
-        return spec.equals("-") ? "stdin" : spec;
+        return source.equals("-") ? "stdin" : source;
     }
 
     /**
      * Chooses the patches among some mails, checks their {@code base-commit} lines, and applies them.
      *
-     * @param parts groups of mails, as {@link PatchFiles#read} returns them
+     * @param groups groups of mails, as {@link PatchFiles#read} returns them
      */
-    private void apply(String name, List<List<PatchMail>> parts) throws IOException {
-        List<PatchMail> series = parts.stream()
-                .flatMap(mails -> MailThread.choose(mails, notes).stream())
+    private void chooseAndApply(String name, List<List<PatchMail>> groups) throws IOException {
+        List<PatchMail> series = groups.stream()
+                .flatMap(mails -> PatchSelection.choose(mails, notes).stream())
                 .toList();
         if (series.isEmpty()) {
             throw new BadInput(name + ": holds no patch; give a unified diff, or mails that hold one");
         }
-        for (PatchMail mail : parts.stream().flatMap(List::stream).toList()) {
-            boolean coverLetter = mail.subject().isCoverLetter()
-                    && series.stream().anyMatch(patch -> patch.subject().inSeriesOf(mail.subject()));
-            if (!mail.baseCommit().isEmpty() && (coverLetter || series.contains(mail))) {
-                compareBase(mail.baseCommit());
+        for (PatchMail mail : groups.stream().flatMap(List::stream).toList()) {
+            boolean belongsToSeries = series.contains(mail) || isCoverLetterOf(series, mail);
+            if (belongsToSeries && !mail.baseCommit().isEmpty()) {
+                noteIfBaseDiffers(mail.baseCommit());
             }
         }
         applyInOrder(name, series);
+    }
+
+    private static boolean isCoverLetterOf(List<PatchMail> series, PatchMail mail) {
+        return mail.subject().isCoverLetter()
+                && series.stream().anyMatch(patch -> patch.subject().inSeriesOf(mail.subject()));
     }
 
     private void applyInOrder(String name, List<PatchMail> series) throws IOException {
@@ -134,14 +138,14 @@ public final class SeriesReader {
     }
 
     /** Adds a note unless the tree's HEAD has the same files as a mail's base-commit. */
-    private void compareBase(String commit) throws IOException {
-        String name = commit.substring(0, Math.min(commit.length(), SHORT_ID));
+    private void noteIfBaseDiffers(String commit) throws IOException {
+        String name = commit.substring(0, Math.min(commit.length(), SHORT_ID_DIGITS));
         if (!isCheckout()) {
             notes.add(Notes.Kind.BASE, name + " was not compared: the tree is not a git checkout");
             return;
         }
         // git prints the tree IDs of both commits, which are equal if the commits have the same files.
-        Subprocess.Result trees = new Git(tree, git.scratch()).run("", "rev-parse", commit + "^{tree}", "HEAD^{tree}");
+        Subprocess.Result trees = new Git(tree, git.scratch()).run(Git.NO_INPUT, "rev-parse", commit + "^{tree}", "HEAD^{tree}");
         if (!trees.succeeded()) {
             notes.add(Notes.Kind.BASE, name + " is not in the tree's repository");
         } else if (trees.out().lines().distinct().count() > 1) {

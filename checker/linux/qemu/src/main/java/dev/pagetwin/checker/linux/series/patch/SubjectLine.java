@@ -14,7 +14,9 @@ record SubjectLine(String text, String title, Revision revision, int number, int
     /** All leading parts in square brackets. */
     private static final Pattern TAGS = Pattern.compile("^(\\s*\\[[^]]*])*+\\s*");
 
+    /** The 2 in {@code [PATCH v2]} or {@code [PATCHv2]}, in lower case. */
     private static final Pattern VERSION = Pattern.compile("(?<=\\bv|patchv)\\d{1,4}\\b");
+    /** The 1/3 in {@code [PATCH 1/3]}. */
     private static final Pattern NUMBER = Pattern.compile("\\b\\d{1,4}/\\d{1,4}\\b");
 
     /** The tags that tell one revision of a series from another. */
@@ -26,7 +28,7 @@ record SubjectLine(String text, String title, Revision revision, int number, int
     }
 
     static SubjectLine untagged(String name) {
-        return new SubjectLine(name, name, new Revision(/* rfc= */ false, 1, /* resend= */ false), 1, 0);
+        return new SubjectLine(name, name, new Revision(/* rfc= */ false, /* version= */ 1, /* resend= */ false), /* number= */ 1, /* total= */ 0);
     }
 
     static SubjectLine of(String text) {
@@ -35,7 +37,7 @@ record SubjectLine(String text, String title, Revision revision, int number, int
         Matcher version = VERSION.matcher(tags);
         Matcher number = NUMBER.matcher(tags);
         // A patch without a number counts as number 1, with a total of 0.
-        String[] place = (number.find() ? number.group() : "1/0").split("/");
+        String[] numberAndTotal = (number.find() ? number.group() : "1/0").split("/");
         return new SubjectLine(
                 text,
                 title,
@@ -43,8 +45,8 @@ record SubjectLine(String text, String title, Revision revision, int number, int
                         tags.contains("rfc"),
                         version.find() ? Integer.parseInt(version.group()) : 1,
                         tags.contains("resend")),
-                Integer.parseInt(place[0]),
-                Integer.parseInt(place[1]));
+                Integer.parseInt(numberAndTotal[0]),
+                Integer.parseInt(numberAndTotal[1]));
     }
 
     boolean isReply() {

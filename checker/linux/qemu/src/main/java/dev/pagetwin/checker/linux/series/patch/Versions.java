@@ -92,7 +92,7 @@ final class Versions {
         Files.writeString(git.directory().resolve("before"), before, ISO_8859_1);
         Files.writeString(git.directory().resolve("after"), after, ISO_8859_1);
         Subprocess.Result diff = git.run(
-                "",
+                Git.NO_INPUT,
                 "diff",
                 "--no-index",
                 "--no-ext-diff",
@@ -112,7 +112,7 @@ final class Versions {
                 .toList();
     }
 
-    /** Parses a well-formed hunk header. */
+    /** Parses a well-formed hunk header, such as {@code @@ -12,3 +12,4 @@}. */
     static Series.Hunk hunk(String header) {
         String[] words = header.split(" ");
         return new Series.Hunk(startOf(words[1]), countOf(words[1]), startOf(words[2]), countOf(words[2]));

@@ -13,7 +13,7 @@ import java.util.Set;
  */
 public final class ChangedMacros {
     /** The base's macros: the parameters and body of each, by its name. */
-    private final Map<String, String> before;
+    private final Map<String, String> baseMacros;
     /** The names of the macros that were changed or removed. */
     private final Set<String> changed = new HashSet<>();
 
@@ -22,11 +22,11 @@ public final class ChangedMacros {
 
     /** Compares two outputs of {@code gcc -E -dM}. */
     public ChangedMacros(String baseDefinitions, String patchedDefinitions) {
-        before = parse(baseDefinitions);
-        Map<String, String> after = parse(patchedDefinitions);
-        boolean added = !before.keySet().containsAll(after.keySet());
-        for (Map.Entry<String, String> macro : before.entrySet()) {
-            String definition = after.get(macro.getKey());
+        baseMacros = parse(baseDefinitions);
+        Map<String, String> patchedMacros = parse(patchedDefinitions);
+        boolean added = !baseMacros.keySet().containsAll(patchedMacros.keySet());
+        for (Map.Entry<String, String> macro : baseMacros.entrySet()) {
+            String definition = patchedMacros.get(macro.getKey());
             if (!macro.getValue().equals(definition)) {
                 changed.add(macro.getKey());
                 // A macro that loses its parameters counts as new: it now also replaces a word with no "(" after it.
@@ -78,7 +78,7 @@ public final class ChangedMacros {
                 }
             }
         }
-        // Such a header is harmless only if its guard is already defined, so that its contents are skipped.
-        return guards.stream().anyMatch(guard -> !before.containsKey(guard) || undefined.contains(guard));
+        // A changed header is harmless only if its guard is already defined, so that its contents are skipped.
+        return guards.stream().anyMatch(guard -> !baseMacros.containsKey(guard) || undefined.contains(guard));
     }
 }

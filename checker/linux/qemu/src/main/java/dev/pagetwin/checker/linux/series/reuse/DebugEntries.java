@@ -15,13 +15,15 @@ import java.util.Map;
  * which lists the entry's attributes and the <em>form</em> (encoding) of each. The values follow the code, except that
  * an <em>implicit constant</em> is stored in the abbreviation itself.
  *
- * <p>Numbers are overwritten in place. If a new number does not fit, the object must be compiled. {@link MustCompile}
- * signals that. {@link Leb128} reads DWARF's variable-length integers. The constants are named as in the standard,
- * without {@code DW_}.
+ * <p>Numbers are overwritten in place. If a new number does not fit, {@link MustCompile} is thrown. The constants
+ * are named as in the standard, without {@code DW_}.
  */
 final class DebugEntries {
     /** Stands for the file number of an entry that has named no file. */
     private static final int NO_FILE = -1;
+
+    /** The code that ends the abbreviations, and the name that ends the attributes of one abbreviation. */
+    private static final int END_OF_LIST = 0;
 
     /** The largest values of the one-byte and the two-byte form. */
     private static final int MAX_DATA1 = 0xff;
@@ -75,7 +77,7 @@ final class DebugEntries {
     /** The file number of each entry so far, by the entry's offset. */
     private final Map<Integer, Integer> fileByEntry = new HashMap<>();
     /** For each implicit constant that holds a line, the new line that the first entry to use it has needed. */
-    private final Map<Attribute, Integer> newConstants = new HashMap<>();
+    private final Map<Attribute, Integer> claimedConstants = new HashMap<>();
 
     DebugEntries(ElfObject object, List<String> files, MovedLines moved) throws MustCompile {
         entries = object.section(".debug_info");
@@ -97,18 +99,15 @@ final class DebugEntries {
         }
     }
 
-    /**
-     * Reads all abbreviations, and returns the attributes of each by its code. The code 0 ends the abbreviations, and
-     * the name 0 ends the attributes of one abbreviation.
-     */
+    /** Reads all abbreviations, and returns the attributes of each by its code. */
     private Map<Integer, List<Attribute>> readAbbreviations() {
         Map<Integer, List<Attribute>> attributesByCode = new HashMap<>();
-        for (int code = Leb128.unsigned(abbreviations); code != 0; code = Leb128.unsigned(abbreviations)) {
+        for (int code = Leb128.unsigned(abbreviations); code != END_OF_LIST; code = Leb128.unsigned(abbreviations)) {
             // Skip the tag, and the byte that says whether the entry has children.
             Leb128.unsigned(abbreviations);
             abbreviations.get();
             List<Attribute> attributes = new ArrayList<>();
-            for (Attribute next = readAttribute(); next.name != 0; next = readAttribute()) {
+            for (Attribute next = readAttribute(); next.name != END_OF_LIST; next = readAttribute()) {
                 attributes.add(next);
             }
             attributesByCode.put(code, attributes);
@@ -161,16 +160,17 @@ final class DebugEntries {
             case FORM_ADDR, FORM_DATA8 -> skip(Long.BYTES);
             // An expression has its length in front.
             case FORM_EXPRLOC -> skip(Leb128.unsigned(entries));
-            // A string ends with a NUL, which is skipped too.
-            case FORM_STRING -> {
-                int length = 0;
-                while (entries.get(entries.position() + length) != 0) {
-                    length++;
-                }
-                yield skip(length + 1);
-            }
+            case FORM_STRING -> skip(lengthOfStringWithNul());
             default -> throw new MustCompile("the debug information has the unknown form " + attribute.form);
         };
+    }
+
+    private int lengthOfStringWithNul() {
+        int length = 0;
+        while (entries.get(entries.position() + length) != 0) {
+            length++;
+        }
+        return length + 1;
     }
 
     /** Skips a value that is not needed, and returns 0 in its place. */
@@ -188,7 +188,7 @@ final class DebugEntries {
             entries.put(offset, (byte) line);
         } else if (attribute.form == FORM_DATA2 && line <= MAX_DATA2) {
             entries.putChar(offset, (char) line);
-        } else if (attribute.form == FORM_IMPLICIT_CONST && fitsConstant(attribute, line)) {
+        } else if (attribute.form == FORM_IMPLICIT_CONST && claimConstantFor(attribute, line)) {
             abbreviations.put(attribute.constantOffset, Leb128.encodeSigned(line));
         } else {
             throw new MustCompile("the debug information has no room for line " + line);
@@ -196,12 +196,12 @@ final class DebugEntries {
     }
 
     /**
-     * Whether a line can replace an implicit constant. The line's encoding must be as long as the old constant's. All
-     * entries that use the abbreviation share the constant, so they must all need the same new line. This method
-     * records the line of the first of those entries, and compares the later entries with it.
+     * Claims an implicit constant for a new line, and returns whether that is possible. All entries that use the
+     * abbreviation share the constant, so no earlier entry may have claimed it for another line. The line's encoding
+     * must also be as long as the old constant's.
      */
-    private boolean fitsConstant(Attribute attribute, int line) {
-        int lineOfFirstEntry = newConstants.computeIfAbsent(attribute, unused -> line);
+    private boolean claimConstantFor(Attribute attribute, int line) {
+        int lineOfFirstEntry = claimedConstants.computeIfAbsent(attribute, unused -> line);
         return lineOfFirstEntry == line
                 && Leb128.encodeSigned(line).length == Leb128.encodeSigned(attribute.constant).length;
     }

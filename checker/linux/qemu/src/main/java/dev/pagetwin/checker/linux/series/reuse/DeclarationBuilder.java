@@ -247,11 +247,11 @@ final class DeclarationBuilder {
     /**
      * Returns the finished declaration.
      *
-     * @param words a pool through which equal identifiers share one string, which saves most of the memory
+     * @param identifierPool a pool through which equal identifiers share one string, which saves most of the memory
      */
-    Declaration build(Map<String, String> words) {
+    Declaration build(Map<String, String> identifierPool) {
         List<String> pooledMentions = new ArrayList<>(mentions);
-        pooledMentions.replaceAll(word -> words.computeIfAbsent(word, first -> first));
+        pooledMentions.replaceAll(word -> identifierPool.computeIfAbsent(word, first -> first));
         // A function's name reaches the object, in kallsyms and through __func__. So does __COUNTER__ in that name.
         boolean counterInName = outline.isFunctionDefinition() && outline.functionName().contains(Preprocessed.COUNTER);
         return new Declaration(

@@ -22,12 +22,14 @@ final class ElfObject {
     private static final int E_SHNUM = 60;
     private static final int E_SHSTRNDX = 62;
     private static final int SECTION_HEADER_BYTES = 64;
+    private static final int SH_NAME = 0;
     private static final int SH_FLAGS = 8;
     private static final int SH_OFFSET = 24;
     private static final int SH_SIZE = 32;
     private static final int SHF_EXECINSTR = 4;
     private static final int SHF_COMPRESSED = 0x800;
     private static final int RELOCATION_BYTES = 24;
+    private static final int R_OFFSET = 0;
     private static final int R_SYM = 12;
     private static final int R_ADDEND = 16;
     private static final int SYMBOL_BYTES = 24;
@@ -51,8 +53,7 @@ final class ElfObject {
         }
         int nameTable = headers.get(file.getChar(E_SHSTRNDX)).getInt(SH_OFFSET);
         for (ByteBuffer header : headers) {
-            // The first field of a section header is the offset of its name in the name table.
-            names.add(readString(file, nameTable + header.getInt(0)));
+            names.add(readString(file, nameTable + header.getInt(SH_NAME)));
         }
     }
 
@@ -71,12 +72,15 @@ final class ElfObject {
 
     private ByteBuffer header(String section) throws MustCompile {
         int index = names.indexOf(section);
-        if (index < 0
-                || index != names.lastIndexOf(section)
-                || (headers.get(index).getInt(SH_FLAGS) & SHF_COMPRESSED) != 0) {
+        boolean occursOnce = index >= 0 && index == names.lastIndexOf(section);
+        if (!occursOnce || hasFlag(headers.get(index), SHF_COMPRESSED)) {
             throw new MustCompile(section + " is missing, repeated or compressed");
         }
         return headers.get(index);
+    }
+
+    private static boolean hasFlag(ByteBuffer header, int flag) {
+        return (header.getInt(SH_FLAGS) & flag) != 0;
     }
 
     /** Returns the contents of a section. Writing to them changes this object. */
@@ -96,10 +100,10 @@ final class ElfObject {
         for (int entry = 0; entry < relocations.limit(); entry += RELOCATION_BYTES) {
             int symbol = relocations.getInt(entry + R_SYM) * SYMBOL_BYTES;
             ByteBuffer target = headers.get(symbols.getChar(symbol + ST_SHNDX));
-            boolean targetIsCode = (target.getInt(SH_FLAGS) & SHF_EXECINSTR) != 0;
+            boolean targetIsCode = hasFlag(target, SHF_EXECINSTR);
             if (!targetIsCode) {
                 int offset = symbols.getInt(symbol + ST_VALUE) + relocations.getInt(entry + R_ADDEND);
-                strings.put(relocations.getInt(entry), readString(file, target.getInt(SH_OFFSET) + offset));
+                strings.put(relocations.getInt(entry + R_OFFSET), readString(file, target.getInt(SH_OFFSET) + offset));
             }
         }
         return strings;
@@ -113,8 +117,7 @@ final class ElfObject {
     byte[] replacing(String section, byte[] contents, IntUnaryOperator newOffset) throws MustCompile {
         ByteBuffer relocations = section(".rela" + section);
         for (int entry = 0; entry < relocations.limit(); entry += RELOCATION_BYTES) {
-            // The first field of a relocation is its offset in the section.
-            relocations.putLong(entry, newOffset.applyAsInt(relocations.getInt(entry)));
+            relocations.putLong(entry + R_OFFSET, newOffset.applyAsInt(relocations.getInt(entry + R_OFFSET)));
         }
         header(section).putLong(SH_OFFSET, file.limit()).putLong(SH_SIZE, contents.length);
         // The section table must be aligned, so round its offset up to a multiple of 8 bytes.

@@ -17,6 +17,8 @@ public final class Fingerprints {
     /** An odd number with well-mixed bits: 2^64 divided by the golden ratio. */
     private static final long HASH_MULTIPLIER = 0x9e3779b97f4a7c15L;
 
+    private static final long UNDECLARED = 0;
+
     /** The fingerprints of the common headers that precede this code, or null. */
     private final @Nullable Fingerprints prefix;
 
@@ -55,17 +57,18 @@ public final class Fingerprints {
     private void declare(Declaration declaration) {
         long fingerprint = declaration.text().hashCode();
         for (String name : declaration.mentions()) {
-            long declared = lookUp(name);
+            long declared = hashOfDeclaration(name);
             fingerprint += declared * name.hashCode();
-            // We do not parse types or variables. So the first mention of a name in one is taken to declare it.
-            if (declared == 0 && declaration.isAlwaysLive()) {
+            // Definitions of types and variables are not parsed, so it is not known which names they declare. A name is
+            // taken to be declared by the first such definition that mentions it.
+            if (declared == UNDECLARED && declaration.isAlwaysLive()) {
                 addToScope(name, "mentioned");
             }
         }
         hashes.add(fingerprint);
         // The key "tag NAME" records that a struct, union or enum was declared, so that only the first time counts.
         for (String tag : declaration.declaredTags()) {
-            if (lookUp("tag " + tag) == 0) {
+            if (hashOfDeclaration("tag " + tag) == UNDECLARED) {
                 addToScope("tag " + tag, "declared");
                 addToScope(tag, "declared");
             }
@@ -79,15 +82,15 @@ public final class Fingerprints {
 
     /** Mixes one more fact about a name into its hash. */
     private void addToScope(String name, String definition) {
-        scope.put(name, (lookUp(name) + definition.hashCode()) * HASH_MULTIPLIER);
+        scope.put(name, (hashOfDeclaration(name) + definition.hashCode()) * HASH_MULTIPLIER);
     }
 
-    /** Returns the hash of how a name was declared so far, or 0 if it is unknown. */
-    private long lookUp(String name) {
+    /** Returns the hash of how a name was declared so far, or {@link #UNDECLARED}. */
+    private long hashOfDeclaration(String name) {
         Long declared = scope.get(name);
         if (declared != null) {
             return declared;
         }
-        return prefix == null ? 0 : prefix.lookUp(name);
+        return prefix == null ? UNDECLARED : prefix.hashOfDeclaration(name);
     }
 }

@@ -89,21 +89,25 @@ final class LineProgram {
     /** Reads the tables of directories and files, and stops at the program's first instruction. */
     private void readHeader() throws MustCompile {
         requireOneUnit(in);
-        // The paths are stored in another section. This maps each offset in this section that refers to a string to
-        // that string.
-        Map<Integer, String> strings = object.stringReferences(SECTION);
-        // The "opcode base" is the lowest special opcode. It is followed by one byte for each standard opcode, from 1
-        // to base - 1, with that opcode's number of operands. So there are "base" bytes to skip in all.
-        in.position(OPCODE_BASE_OFFSET + in.get(OPCODE_BASE_OFFSET));
+        // The header holds only references to the paths, which are stored in another section.
+        Map<Integer, String> pathByReferenceOffset = object.stringReferences(SECTION);
+        // After the field opcode_base comes one byte for each standard opcode, with its number of operands.
+        int standardOpcodes = firstSpecialOpcode() - 1;
+        in.position(OPCODE_BASE_OFFSET + 1 + standardOpcodes);
         List<String> directories = new ArrayList<>();
         for (int left = readTableSize(DIRECTORY_FORMAT); left > 0; left--) {
-            directories.add(readPath(strings));
+            directories.add(readPath(pathByReferenceOffset));
         }
         for (int left = readTableSize(FILE_FORMAT); left > 0; left--) {
-            String name = readPath(strings);
+            String name = readPath(pathByReferenceOffset);
             String directory = directories.get(Leb128.unsigned(in));
             files.add(name.startsWith("/") ? name : directory + "/" + name);
         }
+    }
+
+    /** The header's field opcode_base. Opcode 0 is EXTENDED, and the others below this one are the standard opcodes. */
+    private int firstSpecialOpcode() {
+        return in.get(OPCODE_BASE_OFFSET);
     }
 
     /** Checks that a table has the expected columns, and returns its number of rows. */
@@ -117,8 +121,8 @@ final class LineProgram {
     }
 
     /** Reads a reference to a path. In an object that is not linked yet, its relocation says which string it means. */
-    private String readPath(Map<Integer, String> strings) throws MustCompile {
-        String path = strings.get(in.position());
+    private String readPath(Map<Integer, String> pathByReferenceOffset) throws MustCompile {
+        String path = pathByReferenceOffset.get(in.position());
         if (path == null) {
             throw new MustCompile("the line table has a path without a relocation");
         }
@@ -135,24 +139,15 @@ final class LineProgram {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         // The new offset of each old byte, for moving the relocations.
         int[] newOffsets = new int[in.limit()];
-        int copied = 0;
-        while (copied < in.limit()) {
-            // The first round copies the header, which was read already. Each later round copies one instruction.
-            boolean inHeader = copied == 0;
-            boolean emitsRow = !inHeader && executeInstruction();
+        // The header has been read already.
+        copyReadBytes(0, out, newOffsets);
+        while (in.hasRemaining()) {
+            int instructionStart = in.position();
+            boolean emitsRow = executeInstruction();
             if (emitsRow) {
-                int wantedShift = moved.newLine(files.get(file), line) - line;
-                if (wantedShift != shift) {
-                    out.write(ADVANCE_LINE);
-                    out.writeBytes(Leb128.encodeSigned(wantedShift - shift));
-                    shift = wantedShift;
-                }
+                adjustShift(moved, out);
             }
-            // Copy the bytes that were just read.
-            for (; copied < in.position(); copied++) {
-                newOffsets[copied] = out.size();
-                out.write(in.get(copied));
-            }
+            copyReadBytes(instructionStart, out, newOffsets);
         }
         ByteBuffer program = ByteBuffer.wrap(out.toByteArray()).order(in.order());
         // Update the unit's length.
@@ -160,12 +155,30 @@ final class LineProgram {
         return object.replacing(SECTION, program.array(), offset -> newOffsets[offset]);
     }
 
+    /** Copies the old bytes from {@code start} up to the next byte to read, and records their new offsets. */
+    private void copyReadBytes(int start, ByteArrayOutputStream out, int[] newOffsets) {
+        for (int offset = start; offset < in.position(); offset++) {
+            newOffsets[offset] = out.size();
+            out.write(in.get(offset));
+        }
+    }
+
+    /** Inserts an {@code ADVANCE_LINE} if the current row's line has moved by another distance than the last row's. */
+    private void adjustShift(MovedLines moved, ByteArrayOutputStream out) throws MustCompile {
+        int wantedShift = moved.newLine(files.get(file), line) - line;
+        if (wantedShift != shift) {
+            out.write(ADVANCE_LINE);
+            out.writeBytes(Leb128.encodeSigned(wantedShift - shift));
+            shift = wantedShift;
+        }
+    }
+
     /** Executes the next instruction, and returns whether it adds a row with a line. */
     private boolean executeInstruction() {
         int opcode = Byte.toUnsignedInt(in.get());
-        if (opcode >= in.get(OPCODE_BASE_OFFSET)) {
+        if (opcode >= firstSpecialOpcode()) {
             // A special opcode encodes an advance of the line and of the address, and emits a row.
-            int adjustedOpcode = opcode - in.get(OPCODE_BASE_OFFSET);
+            int adjustedOpcode = opcode - firstSpecialOpcode();
             int lineRange = Byte.toUnsignedInt(in.get(LINE_RANGE_OFFSET));
             line += in.get(LINE_BASE_OFFSET) + adjustedOpcode % lineRange;
             return true;

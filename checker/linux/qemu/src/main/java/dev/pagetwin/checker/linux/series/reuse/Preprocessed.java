@@ -43,7 +43,7 @@ public final class Preprocessed {
     private final Parser parser;
 
     /** The declaration that is being read, or null between declarations. */
-    private @Nullable DeclarationBuilder unfinished;
+    private @Nullable DeclarationBuilder openDeclaration;
     /** The source file of the line that is being read. */
     private String file = "";
     /** The number, in {@link #file}, of the line that is being read. */
@@ -61,9 +61,9 @@ public final class Preprocessed {
         /** Turns gcc's name of a file into its path in the kernel tree. */
         private final UnaryOperator<String> treePath;
         /** The parsed pieces of headers, by their text. */
-        private final Map<String, Preprocessed> pieces = new HashMap<>();
+        private final Map<String, Preprocessed> cachedPieces = new HashMap<>();
         /** A pool of identifiers, which all declarations share. */
-        private final Map<String, String> words = new HashMap<>();
+        private final Map<String, String> identifierPool = new HashMap<>();
 
         /** Takes a function that turns gcc's name of a file into its path in the tree. */
         public Parser(UnaryOperator<String> treePath) {
@@ -80,10 +80,10 @@ public final class Preprocessed {
             int start = 0;
             while (start < output.length()) {
                 int end = endOfPiece(output, start);
-                append(output.substring(start, end), whole);
+                appendPiece(output.substring(start, end), whole);
                 start = end;
             }
-            if (whole.unfinished != null) {
+            if (whole.openDeclaration != null) {
                 throw new MustCompile("the last declaration does not end");
             }
             return whole;
@@ -95,38 +95,37 @@ public final class Preprocessed {
          * line number ends with the file name's closing quote.
          */
         private static int endOfPiece(String output, int start) {
-            // "at" is the offset of the newline before a marker.
-            for (int at = output.indexOf("\n# ", start); at >= 0; at = output.indexOf("\n# ", at + 1)) {
-                int endOfMarker = output.indexOf('\n', at + 1);
+            for (int newlineBeforeMarker = output.indexOf("\n# ", start); newlineBeforeMarker >= 0; newlineBeforeMarker = output.indexOf("\n# ", newlineBeforeMarker + 1)) {
+                int endOfMarker = output.indexOf('\n', newlineBeforeMarker + 1);
                 boolean endsWithFileName = output.startsWith("\"", endOfMarker - 1);
                 if (!endsWithFileName) {
-                    return at + 1;
+                    return newlineBeforeMarker + 1;
                 }
             }
             return output.length();
         }
 
         /** Parses a piece, or takes it from the cache, and adds it to the whole output. */
-        private void append(String text, Preprocessed whole) throws MustCompile {
-            if (whole.unfinished != null) {
+        private void appendPiece(String text, Preprocessed whole) throws MustCompile {
+            if (whole.openDeclaration != null) {
                 // A declaration goes on across an #include, so this piece cannot be parsed on its own.
                 whole.read(text);
                 return;
             }
-            Preprocessed piece = pieces.get(text);
+            Preprocessed piece = cachedPieces.get(text);
             if (piece == null) {
                 piece = new Preprocessed(this);
                 piece.read(text);
                 // Only the text of a header is likely to come again. A piece that ends inside a declaration cannot be
                 // shared, since the next piece adds to that declaration.
-                boolean isCacheable = piece.unfinished == null && piece.file.endsWith(".h");
+                boolean isCacheable = piece.openDeclaration == null && piece.file.endsWith(".h");
                 if (isCacheable) {
-                    pieces.put(text, piece);
+                    cachedPieces.put(text, piece);
                 }
             }
             whole.declarations.addAll(piece.declarations);
             whole.files.addAll(piece.files);
-            whole.unfinished = piece.unfinished;
+            whole.openDeclaration = piece.openDeclaration;
         }
     }
 
@@ -170,7 +169,7 @@ public final class Preprocessed {
         } else if (!text.startsWith("#define ") && !text.startsWith("#undef ")) {
             // A pragma between declarations counts as a declaration of its own. A pragma inside a declaration becomes
             // part of it.
-            boolean standsAlone = unfinished == null;
+            boolean standsAlone = openDeclaration == null;
             currentDeclaration().addPragma(text);
             if (standsAlone) {
                 finishDeclaration();
@@ -179,9 +178,9 @@ public final class Preprocessed {
     }
 
     private void readCode(String text) throws MustCompile {
-        if (unfinished != null && !text.isBlank()) {
+        if (openDeclaration != null && !text.isBlank()) {
             // Tell the builder on which line its declaration goes on.
-            unfinished.moveTo(file, line);
+            openDeclaration.moveTo(file, line);
         }
         Lexer lexer = new Lexer(text);
         while (lexer.next()) {
@@ -227,13 +226,13 @@ public final class Preprocessed {
 
     /** Returns the declaration that is being read, and starts one if there is none. */
     private DeclarationBuilder currentDeclaration() {
-        DeclarationBuilder builder = unfinished == null ? new DeclarationBuilder(file, line) : unfinished;
-        unfinished = builder;
+        DeclarationBuilder builder = openDeclaration == null ? new DeclarationBuilder(file, line) : openDeclaration;
+        openDeclaration = builder;
         return builder;
     }
 
     private void finishDeclaration() {
-        declarations.add(currentDeclaration().build(parser.words));
-        unfinished = null;
+        declarations.add(currentDeclaration().build(parser.identifierPool));
+        openDeclaration = null;
     }
 }

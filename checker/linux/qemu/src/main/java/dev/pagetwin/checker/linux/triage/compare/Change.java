@@ -39,6 +39,32 @@ public record Change(
         List<Transition> transitions,
         SortedSet<String> others) {
 
+    /**
+     * Creates the change of one observable.
+     *
+     * @param differences the confirmed differences of the example
+     * @param members all transitions in which the observable differs
+     */
+    static Change of(
+            Capabilities kernel,
+            String observable,
+            Transition example,
+            List<Difference> differences,
+            List<Transition> members) {
+        Difference shown = find(differences, observable).orElseThrow();
+        Finding counterexample = counterexample(
+                Visit.comparisonProgram(example.space(kernel)),
+                example.program().calls().size(),
+                shown);
+        return new Change(
+                shown,
+                example.after(),
+                example.program(),
+                counterexample,
+                members,
+                otherObservables(differences, shown));
+    }
+
     private static Finding counterexample(Program whole, int call, Difference shown) {
         String message = "is " + shown.now() + ", was " + shown.was();
         Failure failure = new Failure(
@@ -89,32 +115,6 @@ public record Change(
     /** Identifies the change across runs. */
     public String signature() {
         return "behaviour change: " + String.join(", ", names());
-    }
-
-    /**
-     * Creates the change of one observable.
-     *
-     * @param differences the confirmed differences of the example
-     * @param members all transitions in which the observable differs
-     */
-    static Change of(
-            Capabilities kernel,
-            String observable,
-            Transition example,
-            List<Difference> differences,
-            List<Transition> members) {
-        Difference shown = find(differences, observable).orElseThrow();
-        Finding counterexample = counterexample(
-                Visit.comparisonProgram(example.space(kernel)),
-                example.program().calls().size(),
-                shown);
-        return new Change(
-                shown,
-                example.after(),
-                example.program(),
-                counterexample,
-                members,
-                otherObservables(differences, shown));
     }
 
     /** The first difference in an observable of this name. */

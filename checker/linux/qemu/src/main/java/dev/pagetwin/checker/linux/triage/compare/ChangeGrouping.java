@@ -29,6 +29,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  */
 final class ChangeGrouping {
+    /** Replaces the process and page of an observable, so that it is counted wherever it is seen. */
+    private static final String ANY_PLACE = "";
+
     private final Comparer comparer;
 
     /** The transitions that are in no change yet, shortest first. */
@@ -38,7 +41,7 @@ final class ChangeGrouping {
     private final Map<Transition, List<Difference>> confirmed = new IdentityHashMap<>();
 
     /** The observables that an earlier change has reported, and that are now ignored in every transition. */
-    private final Set<String> explained = new HashSet<>();
+    private final Set<String> reportedObservables = new HashSet<>();
 
     private int noisyTransitions;
 
@@ -50,9 +53,9 @@ final class ChangeGrouping {
     List<Change> group() {
         List<Change> changes = new ArrayList<>();
         for (String observable = nextObservable(); observable != null; observable = nextObservable()) {
-            List<Transition> members = members(observable);
+            List<Transition> members = transitionsDifferingIn(observable);
             if (!members.isEmpty()) {
-                changes.add(extract(observable, members));
+                changes.add(extractChange(observable, members));
             }
         }
         return changes;
@@ -65,13 +68,13 @@ final class ChangeGrouping {
 
     /** The name of the observable that heads the next change, or null if no difference is left. */
     private @Nullable String nextObservable() {
-        ungrouped.removeIf(transition -> differences(transition).isEmpty());
+        ungrouped.removeIf(transition -> remainingDifferences(transition).isEmpty());
         // Count the transitions for each observable, whichever process or page it is seen in.
         Map<Observable, Integer> counts = new LinkedHashMap<>();
         for (Transition transition : ungrouped) {
-            differences(transition).stream()
+            remainingDifferences(transition).stream()
                     .map(Difference::observable)
-                    .map(observable -> new Observable(observable.category(), observable.name(), ""))
+                    .map(observable -> new Observable(observable.category(), observable.name(), ANY_PLACE))
                     .distinct()
                     .forEach(anywhere -> counts.merge(anywhere, 1, Integer::sum));
         }
@@ -83,22 +86,25 @@ final class ChangeGrouping {
 
     /** Results come first and data second. All other categories share the third rank. */
     private static int rank(Observable observable) {
-        // PROCESS is the third category.
-        return Math.min(observable.category().ordinal(), Category.PROCESS.ordinal());
+        return switch (observable.category()) {
+            case RESULT -> 0;
+            case DATA -> 1;
+            default -> 2;
+        };
     }
 
     /**
      * The transitions in which an observable differs. Transitions are run again only until the first has confirmed the
      * difference. The rest are taken on trust.
      */
-    private List<Transition> members(String observable) {
+    private List<Transition> transitionsDifferingIn(String observable) {
         List<Transition> members = new ArrayList<>();
         for (Transition transition : ungrouped) {
-            // confirm() may find the difference to be noise, which is why differs() is asked twice.
-            if (members.isEmpty() && differs(transition, observable)) {
-                confirm(transition);
+            if (members.isEmpty() && differsIn(transition, observable)) {
+                rerunToDropNoise(transition);
             }
-            if (differs(transition, observable)) {
+            // The rerun may have shown that the difference was noise.
+            if (differsIn(transition, observable)) {
                 members.add(transition);
             }
         }
@@ -108,24 +114,24 @@ final class ChangeGrouping {
     /**
      * Creates a {@link Change} from these transitions, and removes the differences that it covers from the grouping.
      */
-    private Change extract(String observable, List<Transition> members) {
+    private Change extractChange(String observable, List<Transition> members) {
         Transition simplest = comparer.simplify(members.get(0), observable);
-        confirm(simplest);
-        Transition example = differs(simplest, observable) ? simplest : members.get(0);
-        Change change = Change.of(comparer.features(), observable, example, differences(example), members);
+        rerunToDropNoise(simplest);
+        Transition example = differsIn(simplest, observable) ? simplest : members.get(0);
+        Change change = Change.of(comparer.features(), observable, example, remainingDifferences(example), members);
         if (concernsPages(example)) {
-            ungrouped.removeIf(transition -> differs(transition, observable));
+            ungrouped.removeIf(transition -> differsIn(transition, observable));
         } else {
             // Only counters or the like differ, and a counter may differ in every transition. Keep each transition that
             // also differs in its pages, so that this difference is reported as a separate change.
-            ungrouped.removeIf(transition -> differs(transition, observable) && !concernsPages(transition));
-            explained.addAll(change.names());
+            ungrouped.removeIf(transition -> differsIn(transition, observable) && !concernsPages(transition));
+            reportedObservables.addAll(change.names());
         }
         return change;
     }
 
     /** Runs a transition again, unless that was done before, and records which of its differences are no noise. */
-    private void confirm(Transition transition) {
+    private void rerunToDropNoise(Transition transition) {
         if (confirmed.containsKey(transition)) {
             return;
         }
@@ -137,20 +143,20 @@ final class ChangeGrouping {
     }
 
     /** The differences of a transition that are neither known to be noise, nor accounted for. */
-    private List<Difference> differences(Transition transition) {
+    private List<Difference> remainingDifferences(Transition transition) {
         return confirmed.getOrDefault(transition, transition.differences()).stream()
                 .filter(difference ->
-                        !explained.contains(difference.observable().name()))
+                        !reportedObservables.contains(difference.observable().name()))
                 .toList();
     }
 
-    private boolean differs(Transition transition, String observable) {
-        return Change.find(differences(transition), observable).isPresent();
+    private boolean differsIn(Transition transition, String observable) {
+        return Change.find(remainingDifferences(transition), observable).isPresent();
     }
 
     /** Whether a transition differs in a result, in data or in the state of a page. */
     private boolean concernsPages(Transition transition) {
-        return differences(transition).stream()
+        return remainingDifferences(transition).stream()
                 .map(difference -> difference.observable().category())
                 .anyMatch(category ->
                         category == Category.RESULT || category == Category.DATA || category == Category.PAGE_STATE);

@@ -17,8 +17,6 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -55,22 +53,32 @@ final class Reruns {
      * waits ten seconds for the next. A program that wants khugepaged to run gets no such calls.
      */
     private static List<Call> parkKhugepaged(Program program, int pmdOrder) {
-        boolean races = program.setup().get(Arg.ORDER) == pmdOrder
+        boolean racesWithKhugepaged = program.setup().get(Arg.ORDER) == pmdOrder
                 && program.calls().stream().noneMatch(call -> call.type() == CallType.KHUGEPAGED);
         String calls = "setup pages=%1$d; mmap len=%1$d; store data=1; munmap len=%1$d";
-        return races ? Program.parse(calls.formatted(1 << pmdOrder)).calls() : List.of();
+        return racesWithKhugepaged ? Program.parse(calls.formatted(1 << pmdOrder)).calls() : List.of();
     }
 
-    /** Whether the patch causes a difference in an observable. */
+    /** Whether the patch causes a difference: it must repeat with every disturbance, and never show on the base. */
     boolean confirms(Difference difference) {
-        return isReal(variant -> sightingOnBase(difference, variant), variant -> repeats(difference, variant));
+        return Disturbance.FEW.stream().allMatch(disturbance -> isRealWith(disturbance, difference));
+    }
+
+    private boolean isRealWith(Disturbance disturbance, Difference difference) {
+        Noise.Decision<Disturbance> decision = Noise.decide(
+                Stream.of(disturbance),
+                tried -> sightingOnBase(difference, tried),
+                tried -> repeats(difference, tried),
+                /* repeats= */ 1,
+                comparer.stop());
+        return decision.isReal();
     }
 
     /**
      * Whether the base, when disturbed, shows the patched kernel's value too. For a counter, equal values mean nothing.
      */
-    private Noise.Sighting sightingOnBase(Difference difference, Disturbance variant) {
-        Subject.Observed seen = runOnBase(variant);
+    private Noise.Sighting sightingOnBase(Difference difference, Disturbance disturbance) {
+        Subject.Observed seen = runOnBase(disturbance);
         if (seen.outcome().failure() != null) {
             return Noise.Sighting.UNKNOWN;
         }
@@ -79,12 +87,12 @@ final class Reruns {
     }
 
     /** Whether the kernels still differ in the same way when both are disturbed. */
-    private boolean repeats(Difference difference, Disturbance variant) {
-        Subject.Observed seen = runOnPatched(variant);
+    private boolean repeats(Difference difference, Disturbance disturbance) {
+        Subject.Observed seen = runOnPatched(disturbance);
         if (seen.outcome().failure() != null) {
             return false;
         }
-        Difference again = seen.behaviour().differenceFrom(runOnBase(variant).behaviour(), difference.observable());
+        Difference again = seen.behaviour().differenceFrom(runOnBase(disturbance).behaviour(), difference.observable());
         return again != null && differsAlike(difference, again);
     }
 
@@ -103,46 +111,40 @@ final class Reruns {
         return difference.observable().category() == Observable.Category.COUNTER;
     }
 
-    private boolean isReal(Function<Disturbance, Noise.Sighting> shownOnBase, Predicate<Disturbance> repeats) {
-        // The difference must repeat with every disturbance. So allMatch() stops at the first miss, which saves the
-        // remaining runs.
-        return Disturbance.FEW.stream()
-                .allMatch(variant -> Noise.decide(
-                                Stream.of(variant), shownOnBase, repeats, /* repeats= */ 1, comparer.stop())
-                        .isReal());
-    }
-
     /** The number of the transition's call in a rerun, from 1. The disturbance adds a sleep. */
     private int callNumber() {
         return prelude.size() + 1 + transition.program().calls().size();
     }
 
-    private Subject.Observed runOnBase(Disturbance variant) {
-        return onBase.computeIfAbsent(variant, key -> run(comparer.base(), variant));
+    private Subject.Observed runOnBase(Disturbance disturbance) {
+        return onBase.computeIfAbsent(disturbance, key -> run(comparer.base(), disturbance));
     }
 
     /** The cached run of the patched kernel with a disturbance. A failure in it is passed on for triage. */
-    private Subject.Observed runOnPatched(Disturbance variant) {
-        return withPatch.computeIfAbsent(variant, key -> {
-            Subject.Observed seen = run(comparer.patched(), variant);
+    private Subject.Observed runOnPatched(Disturbance disturbance) {
+        return withPatch.computeIfAbsent(disturbance, this::runOnPatchedAndReportFailure);
+    }
+
+    private Subject.Observed runOnPatchedAndReportFailure(Disturbance disturbance) {
+            Subject.Observed seen = run(comparer.patched(), disturbance);
             Outcome outcome = seen.outcome();
             if (outcome.failure() != null) {
                 comparer.failures()
                         .add(new JobResult.Failed(
-                                List.of(variant.earlier(program.setup())),
+                                List.of(disturbance.earlier(program.setup())),
                                 outcome.program(),
                                 outcome.failures(),
                                 null));
             }
             return seen;
-        });
+
     }
 
-    private Subject.Observed run(Runner runner, Disturbance variant) {
+    private Subject.Observed run(Runner runner, Disturbance disturbance) {
         Program delayed = new Program(program.setup(), prelude)
-                .then(variant.delay(program).calls());
+                .then(disturbance.delay(program).calls());
         // The program up to, but without, the transition's call.
         Program beforeCall = ProgramSlice.through(delayed, callNumber() - 1);
-        return new Subject(runner, unused -> {}).observe(variant.earlier(program.setup()), beforeCall, delayed);
+        return new Subject(runner, unused -> {}).observe(disturbance.earlier(program.setup()), beforeCall, delayed);
     }
 }

@@ -17,6 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param frames that call's kernel stack, innermost first; never empty
  */
 public record Preemption(int call, List<Frame> frames) {
+    /** The scheduler's functions, such as __schedule and arm64_preempt_schedule_irq. */
     private static final Pattern SCHEDULER = Pattern.compile("_*schedule|\\w*preempt_schedule\\w*");
     // The positions in a stack from the plugin. The return addresses follow.
     private static final int PC = 0;
@@ -50,14 +51,14 @@ public record Preemption(int call, List<Frame> frames) {
         for (int i = 0; i < stack.length; i++) {
             // A return address lies after its call, and so may be outside the calling function.
             Map.Entry<Integer, String> function = functions.floorEntry(i == PC ? stack[i] : stack[i] - 1);
-            if (function == null || i == LINK_REGISTER && !linkNamesCaller(stack, functions)) {
+            if (function == null || (i == LINK_REGISTER && !linkNamesCaller(stack, functions))) {
                 continue;
             }
             if (SCHEDULER.matcher(function.getValue()).matches()) {
                 // The frames so far are inner ones, and so belong to the scheduler too.
                 frames.clear();
             } else {
-                frames.add(new Frame(function.getValue(), function.getKey(), stack[i], i != PC));
+                frames.add(new Frame(function.getValue(), function.getKey(), stack[i], /* isReturnAddress= */ i != PC));
             }
         }
         return frames.isEmpty() ? null : new Preemption(entry.call(), frames);

@@ -45,24 +45,24 @@ public final class Recorder {
     private final Runner runner;
 
     /** The kernel's functions, by their first instructions. */
-    private final NavigableMap<Integer, String> names = new TreeMap<>();
+    private final NavigableMap<Integer, String> functionByStart = new TreeMap<>();
 
     public Recorder(Runner runner) {
         this.runner = runner;
         for (KernelFunction function : runner.functions()) {
-            names.put(function.start(), function.name());
+            functionByStart.put(function.start(), function.name());
         }
     }
 
     /** Whether the kernel has the functions at which the log is read. If not, recordings have no log. */
     public boolean readsLog() {
-        return names.values().containsAll(PRINTK.keySet());
+        return functionByStart.values().containsAll(PRINTK.keySet());
     }
 
     /** Resolves the names of hooked functions to their first instructions. */
     Map<Integer, Hooks.Kind> points(Map<String, Hooks.Kind> byName) {
         Map<Integer, Hooks.Kind> points = new HashMap<>();
-        names.forEach((start, name) -> {
+        functionByStart.forEach((start, name) -> {
             Hooks.Kind kind = byName.get(name);
             if (kind != null) {
                 points.put(start, kind);
@@ -80,7 +80,7 @@ public final class Recorder {
                 && runner.vm().runTo(last, 0, /* profile= */ false).end() == Trace.End.PAUSED) {
             runner.vm().run(last, /* profile= */ false).addCoverageTo(executed);
         }
-        return names.keySet().stream().filter(executed::get).collect(Collectors.toSet());
+        return functionByStart.keySet().stream().filter(executed::get).collect(Collectors.toSet());
     }
 
     /** Runs all programs but the last, and returns whether the kernel can go on. */
@@ -108,7 +108,7 @@ public final class Recorder {
         List<Hooks.Entry> entries = runner.vm()
                 .run(last(programs), new Hooks(handlers, call, () -> {}))
                 .entries();
-        return entries.isEmpty() ? null : Preemption.of(entries.get(0), names);
+        return entries.isEmpty() ? null : Preemption.of(entries.get(0), functionByStart);
     }
 
     /** Records the kernel log. */

@@ -1,0 +1,102 @@
+package dev.pagetwin.checker.linux.series.patch;
+
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+/** Runs GNU patch for a {@link ScratchTree}, and turns its output into errors and notes for the user. */
+final class GnuPatch {
+    /**
+     * A line of GNU patch's output that names the current file. That is either {@code patching file mm/swap.c}, or a
+     * header of the diff that GNU patch quotes after a bar, such as {@code |+++ b/mm/swap.c}. Group 1 is the path, here
+     * {@code mm/swap.c}.
+     */
+    private static final Pattern CURRENT_FILE =
+            Pattern.compile("(?:patching (?:file|symbolic link) |\\|(?:\\+\\+\\+|---|diff --git) [^/\\s]+/)(\\S+).*");
+    /**
+     * GNU patch's line for a hunk that applied only after some of its context was ignored. Group 1 is the line number.
+     */
+    private static final Pattern FUZZ = Pattern.compile("Hunk #\\d+ succeeded at (\\d+) with fuzz .*");
+    /** GNU patch's line for a failed hunk. The groups are the hunk's number, its line, and any remark. */
+    private static final Pattern FAILED = Pattern.compile("Hunk #(\\d+) FAILED at (\\d+)(.*)\\.");
+    /**
+     * The lines of GNU patch's output that tell the user nothing more: a hunk that has applied, the count of failed
+     * hunks, a line that starts with a bar, a parenthesis or a dash, and the advice about a missing file. The last
+     * alternative is empty, and matches an empty line.
+     */
+    private static final Pattern UNINFORMATIVE = Pattern.compile("Hunk #\\d+ succeeded .*|\\d+ out of \\d+ hunks? .*|[|(-].*"
+            + "|can't find file .*|Perhaps you .*|The text leading .*|");
+
+    private GnuPatch() {}
+
+    /**
+     * Applies a text diff, and returns the errors.
+     *
+     * @param copy the directory with the files to patch
+     * @param scratch a directory for temporary files
+     */
+    static List<String> apply(Diff diff, Path copy, Path scratch, Notes notes) throws IOException {
+        if (diff.paths().isEmpty()) {
+            return List.of("no file header has a directory in it, as patch -p1 needs");
+        }
+        Path patch = Subprocess.onPath("patch");
+        if (patch == null) {
+            throw new SetupException("patch: not found; install GNU patch to apply a series");
+        }
+        Subprocess.Result result = new Subprocess(
+                        patch.toString(),
+                        "--strip=1",
+                        // No questions, and a patch that looks reversed fails.
+                        "--batch",
+                        "--forward",
+                        // Fetch nothing from version control, and leave no backup or reject files.
+                        "--get=0",
+                        "--no-backup-if-mismatch",
+                        "--reject-file=-",
+                        "--quoting-style=literal",
+                        "--input=" + Files.writeString(scratch.resolve("input"), diff.text(), ISO_8859_1))
+                .in(copy)
+                .run(scratch, Duration.ofMinutes(10));
+        List<String> failures = readPatchOutput(result.out() + result.err(), notes);
+        if (result.succeeded()) {
+            return List.of();
+        }
+        return failures.isEmpty() ? List.of(result.errorLine()) : failures;
+    }
+
+    /** Reads GNU patch's output: notes the hunks that needed fuzz, and returns the errors. */
+    private static List<String> readPatchOutput(String output, Notes notes) {
+        List<String> failures = new ArrayList<>();
+        String file = "";
+        // GNU patch breaks some of its sentences before "which". Join them, so that each message is one line.
+        for (String line : output.replace(",\nwhich", ", which").lines().toList()) {
+            Matcher named = CURRENT_FILE.matcher(line);
+            Matcher fuzz = FUZZ.matcher(line);
+            Matcher failed = FAILED.matcher(line);
+            if (named.matches()) {
+                file = String.valueOf(named.group(1));
+            } else if (fuzz.matches()) {
+                notes.add(Notes.Kind.FUZZ, file + ":" + fuzz.group(1));
+            } else if (failed.matches()) {
+                failures.add("hunk " + failed.group(1) + " at " + file + ":" + failed.group(2) + " does not apply"
+                        + failed.group(3));
+            } else if (line.startsWith("Reversed ")) {
+                failures.add("the tree already has the change to " + file + ", or the patch is reversed");
+            } else if (line.startsWith("No file to patch")) {
+                failures.add("the tree has no " + file);
+            } else if (!UNINFORMATIVE.matcher(line).matches()) {
+                // Pass on any other message, but reword it to fit into our error, which already names the patch.
+                failures.add(line.replace("  Skipping patch.", "").replace("The next patch", "it"));
+            }
+        }
+        return failures;
+    }
+}

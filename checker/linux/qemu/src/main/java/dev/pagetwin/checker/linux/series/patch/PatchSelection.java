@@ -1,0 +1,106 @@
+package dev.pagetwin.checker.linux.series.patch;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Chooses the patches to apply from a set of mails, such as an mbox from a mailing list's archive. Besides the patches,
+ * such a set has cover letters, reviews, and often several revisions (v1, v2, ...) of the series.
+ *
+ * <ol>
+ *   <li>The mails are grouped into threads by their message IDs. Subjects alone never link two mails, since the input
+ *       may mix many series whose subjects all start with, say, {@code [PATCH 1/2]}.
+ *   <li>A {@link MailThread} finds the latest version of each patch in one thread.
+ *   <li>The {@link Notes} record, for the user, the mails that are left out and the patches that are missing.
+ * </ol>
+ */
+final class PatchSelection {
+    private PatchSelection() {}
+
+    /**
+     * Returns the patches to apply. They keep the order of the input, except that the patches of one thread are sorted
+     * by their numbers.
+     */
+    static List<PatchMail> choose(List<PatchMail> mails, Notes notes) {
+        List<PatchMail> candidates = mails.stream()
+                .filter(mail -> mail.hasDiff() && !isCoverLetterOfOthers(mail, mails))
+                .toList();
+        SortedMap<Integer, PatchMail> patchByPosition = new TreeMap<>();
+        for (List<Integer> positions : groupIntoThreads(mails)) {
+            MailThread thread =
+                    new MailThread(positions.stream().map(mails::get).toList());
+            List<PatchMail> latest = thread.latestVersions(candidates);
+
+            // Reorder the chosen patches among their own positions. If the input has 2/2 at position 4 and 1/2 at
+            // position 7, then 1/2 goes to position 4 and 2/2 to position 7.
+            Iterator<PatchMail> inSeriesOrder = latest.iterator();
+            for (int position : positions) {
+                PatchMail mail = mails.get(position);
+                if (latest.contains(mail) && inSeriesOrder.hasNext()) {
+                    patchByPosition.put(position, inSeriesOrder.next());
+                } else {
+                    noteLeftOut(mail, notes);
+                }
+            }
+            // If a thread has only one mail, such as patch 3/5, the user has picked that patch on purpose. The other
+            // patches of its series are then not reported as missing.
+            if (positions.size() > 1) {
+                thread.missingNumbers().forEach(number -> notes.add(Notes.Kind.MISSING, number));
+            }
+        }
+        return List.copyOf(patchByPosition.values());
+    }
+
+    /** Notes a mail that is not applied. All replies without a diff share one entry. */
+    private static void noteLeftOut(PatchMail mail, Notes notes) {
+        boolean isDiscussion = !mail.hasDiff() && mail.subject().isReply();
+        notes.add(
+                Notes.Kind.LEFT_OUT,
+                isDiscussion ? "replies without a diff" : mail.subject().text());
+    }
+
+    /**
+     * Returns whether a mail is a cover letter (0/N), and the input also has patches of its series. A diff in such a
+     * letter only compares two revisions, and must not be applied.
+     */
+    private static boolean isCoverLetterOfOthers(PatchMail mail, List<PatchMail> mails) {
+        return mail.subject().isCoverLetter()
+                && mails.stream()
+                        .map(PatchMail::subject)
+                        .anyMatch(other -> other.number() > 0 && other.inSeriesOf(mail.subject()));
+    }
+
+    /**
+     * Groups the mails into threads by their message IDs. Returns the positions in the input of each thread's mails.
+     */
+    private static List<List<Integer>> groupIntoThreads(List<PatchMail> mails) {
+        // A thread so far: all message IDs that its mails have or refer to, and the positions of those mails.
+        record PartialThread(Set<String> ids, List<Integer> positions) {}
+        List<PartialThread> threads = new ArrayList<>();
+        for (int i = 0; i < mails.size(); i++) {
+            PartialThread joined = new PartialThread(new HashSet<>(mails.get(i).references()), new ArrayList<>(List.of(i)));
+            if (!mails.get(i).id().isEmpty()) {
+                joined.ids().add(mails.get(i).id());
+            }
+            // The mail starts as a thread of its own. Merge into it each earlier thread that shares an ID with it.
+            for (Iterator<PartialThread> earlier = threads.iterator(); earlier.hasNext(); ) {
+                PartialThread thread = earlier.next();
+                if (!Collections.disjoint(thread.ids(), joined.ids())) {
+                    joined.ids().addAll(thread.ids());
+                    joined.positions().addAll(thread.positions());
+                    earlier.remove();
+                }
+            }
+            threads.add(joined);
+        }
+        return threads.stream()
+                .map(thread -> thread.positions().stream().sorted().toList())
+                .toList();
+    }
+}
