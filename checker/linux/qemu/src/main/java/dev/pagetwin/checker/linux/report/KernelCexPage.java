@@ -108,12 +108,12 @@ public final class KernelCexPage {
         Violation.Mismatch value = failure.mismatch();
         Map<String, Object> model = new HashMap<>();
         model.put("title", patch.isEmpty() ? KernelCexText.title(cex) : patch + ": " + failure.title());
-        model.put("kernel", patch.isEmpty() ? "" : KernelCexText.kernel(cex));
+        model.put("kernel", patch.isEmpty() ? "" : KernelCexText.kernelName(cex));
         model.put("verdict", failure.text());
         model.put("rationale", failure.rationale());
-        model.put("found", value == null ? "" : KernelCexText.value(value, value.found()));
+        model.put("found", value == null ? "" : KernelCexText.formatValue(value, value.found()));
         model.put("expected", value == null ? "" : expected(value));
-        model.put("advice", failure.sensitive() ? KernelCexText.SENSITIVE : "");
+        model.put("advice", failure.sensitive() ? KernelCexText.SECURITY_ADVICE : "");
         model.put(
                 "earlier",
                 cex.finding().earlier().stream().map(Program::toString).toList());
@@ -145,9 +145,9 @@ public final class KernelCexPage {
         // One column names the pages, and with a base another names the kernel.
         int labelColumns = table.hasBase() ? 2 : 1;
         model.put("width", PageField.Group.values().length + labelColumns);
-        model.put("differingCall", table.firstDifference());
+        model.put("differingCall", table.firstDifferingCall());
         // Names the call at which reading the pages has stopped; empty if it has not.
-        model.put("gap", table.gap());
+        model.put("gap", table.whereReadingStopped());
         model.put("notes", table.notes());
     }
 
@@ -161,7 +161,7 @@ public final class KernelCexPage {
 
     private static String expected(Violation.Mismatch value) {
         return value.allowed().stream()
-                .map(allowed -> KernelCexText.value(value, allowed))
+                .map(allowed -> KernelCexText.formatValue(value, allowed))
                 .collect(Collectors.joining(" or "));
     }
 
@@ -198,7 +198,7 @@ public final class KernelCexPage {
             } else if (pages != null && pages.isEmpty() && remarks.isEmpty()) {
                 remarks.add("no page has changed");
             }
-            rows.add(new StepRow(calls, remarks, lines, fails, lastCall == table.firstDifference()));
+            rows.add(new StepRow(calls, remarks, lines, fails, lastCall == table.firstDifferingCall()));
             before = after;
         }
         return rows;

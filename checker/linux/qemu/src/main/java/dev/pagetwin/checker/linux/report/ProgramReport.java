@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.oracle.Execution;
 import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.triage.ProgramJudge;
+import dev.pagetwin.checker.linux.triage.ProgramJudgement;
 import dev.pagetwin.checker.linux.triage.TestOutput;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param judged the program's runs on the kernel under test and on the base (the kernel without the patch), and the
  *     problems found in them
  */
-public record ProgramReport(String name, ProgramJudge judged) {
+public record ProgramReport(String name, ProgramJudgement judged) {
     private static final long BYTES_PER_GIB = 1L << 30;
 
     /** An excerpt has this many lines from the end of the output. */
@@ -199,6 +199,6 @@ public record ProgramReport(String name, ProgramJudge judged) {
 
     /** Whether one of the problems may be a security bug, so that the output must stay private. */
     public boolean withholdsAny() {
-        return judged.problems().stream().anyMatch(judged::withholds);
+        return judged.problems().stream().anyMatch(judged::mustWithhold);
     }
 }

@@ -92,7 +92,7 @@ public record SearchReport(
             summary.line(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
         } else if (corpus.kernels().hasBase()) {
             behaviourChanges = changes;
-            int timingDependent = confirmedDifferences.timed();
+            int timingDependent = confirmedDifferences.noisyTransitions();
             noteLeftOut(
                     summary,
                     corpus.privateDifferences(),
@@ -351,8 +351,8 @@ public record SearchReport(
     public static List<String> details(Change change, List<Transition> transitions) {
         List<String> lines = new ArrayList<>(
                 change.program().toString().lines().map(line -> "    " + line).toList());
-        if (!change.others().isEmpty()) {
-            lines.addAll(Wrap.words("  also: ", String.join(", ", change.others())));
+        if (!change.otherObservableNames().isEmpty()) {
+            lines.addAll(Wrap.words("  also: ", String.join(", ", change.otherObservableNames())));
         }
         lines.add("  " + describeFollowUp(change, transitions));
         return lines;
@@ -450,7 +450,7 @@ public record SearchReport(
                     difference.observable().toString(),
                     difference.now(),
                     difference.was(),
-                    change.others(),
+                    change.otherObservableNames(),
                     change.transitions().size(),
                     change.transitions().stream().anyMatch(Transition::ranPatch),
                     reported.culprit().get(),

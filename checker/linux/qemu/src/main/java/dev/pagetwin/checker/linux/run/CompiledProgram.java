@@ -11,7 +11,7 @@ import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.ProgramReport;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.series.kbuild.program.ProgramBuilder;
-import dev.pagetwin.checker.linux.triage.ProgramJudge;
+import dev.pagetwin.checker.linux.triage.ProgramJudgement;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence.GuestError;
 import dev.pagetwin.checker.linux.verdict.ProgramEvidence.ProgramEnd;
 import dev.pagetwin.checker.linux.verdict.ProgramEvidence.ProgramProblem;
@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A user's C program or a kernel selftest that is compiled and ready to run. {@link #run} boots guests that have the
- * program in their initramfs, lets {@link ProgramJudge} run it on the tested kernel and on the base (the kernel without
+ * program in their initramfs, lets {@link ProgramJudgement} run it on the tested kernel and on the base (the kernel without
  * the patch), and turns the problems that it finds into test results.
  *
  * @param archive what the program adds to the initramfs
@@ -60,9 +60,9 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
             try (Runner tested = new Runner(guestWithProgram(vm, initramfs));
                     // Without a base this runner is never used, and so never boots.
                     Runner base = new Runner(guestWithProgram(baseVm == null ? vm : baseVm, initramfs))) {
-                ProgramJudge.Kernel patched = monitored(tested, running);
-                ProgramJudge.Kernel unpatched = baseVm == null ? null : monitored(base, onBase);
-                addResults(ProgramJudge.of(patched, unpatched), run);
+                ProgramJudgement.Kernel patched = monitored(tested, running);
+                ProgramJudgement.Kernel unpatched = baseVm == null ? null : monitored(base, onBase);
+                addResults(ProgramJudgement.of(patched, unpatched), run);
                 run.runner().coverage().or(tested.coverage());
                 ranOnBase.or(base.coverage());
             } catch (GuestException e) {
@@ -82,9 +82,9 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
      * @param listed the signatures of the failures that a kernel without a base is known to have
      * @param accepted the user's {@code --baseline}
      */
-    List<TestResult> results(ProgramJudge judged, Set<String> listed, Baseline accepted) {
+    List<TestResult> results(ProgramJudgement judged, Set<String> listed, Baseline accepted) {
         List<TestResult> tests = new ArrayList<>();
-        for (ProgramJudge.Problem problem : judged.problems()) {
+        for (ProgramJudgement.Problem problem : judged.problems()) {
             TestResult test = VerdictTable.judge(new ProgramProblem(name, problem, judged, inBase, listed));
             // With a base, a known problem gets only a note: see addResults. Without a base it keeps its result.
             if (!test.known() || judged.onBase() == null) {
@@ -101,7 +101,7 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
     }
 
     /** Adds the results to a run's summary. The last of them shows the program's output. */
-    private void addResults(ProgramJudge judged, KernelRun run) {
+    private void addResults(ProgramJudgement judged, KernelRun run) {
         KernelSummary summary = run.summary();
         List<TestResult> tests =
                 results(judged, run.listedFailures(), run.context().baseline());
@@ -111,8 +111,8 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
         String ownDetail = last.detail().isEmpty() ? "" : last.detail() + "\n";
         summary.show(last.withDetail(ownDetail + String.join("\n", report.detail(writeOutput(report, run)))));
         summary.addRulesForReview(judged.run().forReview());
-        for (ProgramJudge.Problem problem : judged.problems()) {
-            if (problem.blame() == ProgramJudge.Blame.KNOWN) {
+        for (ProgramJudgement.Problem problem : judged.problems()) {
+            if (problem.blame() == ProgramJudgement.Blame.KNOWN) {
                 summary.line(Topic.KNOWN, name + ": " + judged.publicText(problem));
                 summary.caveat(name + " fails on the base too");
             }
@@ -136,7 +136,7 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
     }
 
     /** Returns a way to run the program on one kernel, within the instruction limit and with its progress shown. */
-    private static ProgramJudge.Kernel monitored(Runner runner, RunningProgram shown) {
+    private static ProgramJudgement.Kernel monitored(Runner runner, RunningProgram shown) {
         return (start, leaks) -> ProgramMonitor.run(runner, start, leaks, MAX_INSTRUCTIONS, shown.at(start));
     }
 }

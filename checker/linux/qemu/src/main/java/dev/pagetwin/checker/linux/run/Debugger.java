@@ -119,7 +119,7 @@ public final class Debugger {
         // Stop before the call that --before names, or else before the failing call, or else before the first.
         int failing = failure == null ? 1 : logRecorder.record(programs).callOf(failure);
         int call = Objects.requireNonNullElse(gdb.before(), failing);
-        List<String> commands = gdbCommands(gdb, logRecorder.functions(programs));
+        List<String> commands = gdbCommands(gdb, logRecorder.functionsRunBy(programs));
         run.context().progress().at("booting for gdb", /* steps= */ 0, /* max= */ 0);
         new GdbSession(run.target().vm(), logRecorder, commands, run.context().stop())
                 .run(programs, call, script -> announceStop(gdb, call, script));

@@ -36,7 +36,7 @@ public record FailurePages(KernelRun run) {
      */
     TestResult explain(TestResult test, Bug bug) {
         Finding finding = bug.finding();
-        if (bug.known() || run.failures().of(bug).withheld(finding)) {
+        if (bug.isKnown() || run.failures().of(bug).withheld(finding)) {
             return test;
         }
         Path file = Objects.requireNonNullElse(test.counterexample(), Path.of(test.name()));

@@ -34,7 +34,7 @@ final class InterimFiles implements Bugs.Listener {
 
     @Override
     public void found(Bug bug) {
-        if (!bug.known() && write(failures.of(bug), bug.finding(), "-interim", shrunk)) {
+        if (!bug.isKnown() && write(failures.of(bug), bug.finding(), "-interim", shrunk)) {
             unshrunk.removeIf(InterimFiles::delete);
         }
     }

@@ -97,7 +97,7 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
      */
     private Exposure exposureOf(Bug bug) {
         // isBaseCleared() means that the bug is new, and that nothing suggests that the base has it.
-        boolean baseMayHaveRelatedBug = bug.isNew() && !bug.isBaseCleared();
+        boolean baseMayHaveRelatedBug = bug.isNew() && !bug.isNewAndRuledOutOnBase();
         if (bug.harmsBase() || baseMayHaveRelatedBug) {
             return Exposure.BUG_OF_BASE;
         }
@@ -106,7 +106,7 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
 
     /** Whether the patch under test is shown to cause a bug. */
     boolean isOfPatch(Bug bug) {
-        return target.base() != null && bug.isBaseCleared();
+        return target.base() != null && bug.isNewAndRuledOutOnBase();
     }
 
     /** The result of a bug that an existing file or test has shown. No file is written. */
@@ -122,7 +122,7 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
     private TestResult writeAndReport(Bug bug) {
         Finding finding = bug.finding();
         TestResult test = result(name(finding), bug);
-        if (bug.known()) {
+        if (bug.isKnown()) {
             return test;
         }
         Path file = path(finding, test.name() + Counterexamples.EXTENSION);

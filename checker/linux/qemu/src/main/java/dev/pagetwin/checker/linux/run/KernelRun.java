@@ -283,7 +283,7 @@ public record KernelRun(
      * a case of a bug that was reported earlier.
      */
     public void report(Bug bug, String strategy) {
-        if (bug.known() || reported.stream().noneMatch(seen -> seen.covers(bug))) {
+        if (bug.isKnown() || reported.stream().noneMatch(seen -> seen.covers(bug))) {
             // found() writes the counterexample and makes the result. explain() adds the states of the program's pages.
             TestResult test = new FailurePages(this).explain(failures().found(bug), bug);
             // Whether the report must leave out the details, since they may show a security bug.
@@ -383,6 +383,6 @@ public record KernelRun(
     /** Returns the bug for a judged failure that was seen once. */
     Bug asBug(Finding finding, Judgement judgement) {
         // harmsBase() says whether the programs may show a security bug of the base, and so must be kept private.
-        return new Bug(finding.signature(), judgement, /* count= */ 1, judge.harmsBase(finding));
+        return new Bug(finding.signature(), judgement, /* count= */ 1, judge.mayHarmBase(finding));
     }
 }

@@ -57,7 +57,7 @@ final class RaceStacks {
         Finding explained = new Finding(finding.earlier(), finding.program(), failure);
         return new Bug(
                 bug.signature(),
-                new Judgement.New(explained, bug.isBaseCleared()),
+                new Judgement.New(explained, bug.isNewAndRuledOutOnBase()),
                 bug.count(),
                 bug.harmsBase(),
                 bug.attempts());

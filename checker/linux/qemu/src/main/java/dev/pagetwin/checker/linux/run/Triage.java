@@ -210,7 +210,7 @@ final class Triage implements Scheduler.Listener {
             }
         }
         // Stop showing the judge's progress: see showJudging.
-        run.judge().watch(activity -> {});
+        run.judge().reportProgressTo(activity -> {});
         // Hand the judge's guests back to the threads of the search.
         run.releaseVms();
         // Convert the runners' cost into steps of the search's budget.
@@ -221,7 +221,7 @@ final class Triage implements Scheduler.Listener {
     private void showJudging(Failure failure) {
         String found = "found " + failure.title();
         context.progress().at(found + "; confirming it", /* steps= */ 0, /* max= */ 0);
-        run.judge().watch(activity -> context.progress().at(found + "; " + activity, /* steps= */ 0, /* max= */ 0));
+        run.judge().reportProgressTo(activity -> context.progress().at(found + "; " + activity, /* steps= */ 0, /* max= */ 0));
     }
 
     /**
@@ -244,12 +244,12 @@ final class Triage implements Scheduler.Listener {
             return false;
         }
         return bugs.all().stream()
-                .anyMatch(bug -> bug.known() && bug.signature().covers(onTested.signature()));
+                .anyMatch(bug -> bug.isKnown() && bug.signature().covers(onTested.signature()));
     }
 
     /** Records a failure that only the base has shown. The patch may have fixed it. */
     void failsOnBase(Finding finding) {
-        run.judge().failsOnBase(finding);
+        run.judge().noteFailureOnBase(finding);
         baseFailures.putIfAbsent(finding.failure().identity(), finding);
     }
 
@@ -269,7 +269,7 @@ final class Triage implements Scheduler.Listener {
 
     /** Whether every bug found so far is a known one. */
     boolean allKnown() {
-        return bugs.all().stream().allMatch(Bug::known);
+        return bugs.all().stream().allMatch(Bug::isKnown);
     }
 
     /** Whether a failure or an interrupt has ended the search. */
@@ -301,7 +301,7 @@ final class Triage implements Scheduler.Listener {
     public boolean wantsMore(Corpus corpus) {
         BitSet executed = (BitSet) corpus.total().coverage().clone();
         executed.or(run.runner().coverage());
-        boolean unconfirmed = bugs.all().stream().anyMatch(bug -> !bug.known() && !bug.isNew());
+        boolean unconfirmed = bugs.all().stream().anyMatch(bug -> !bug.isKnown() && !bug.isNew());
         // Why the search should go on, or null if there is no reason.
         String reason = extension.reason(corpus, unconfirmed, needsMoreCoverage.test(executed));
         if (hasNewBug || reason == null) {

@@ -71,6 +71,6 @@ final class BaseHarmCheck {
         }
         // If the programs use a call that the base does not have, wrong values on the base are to be expected, and show
         // no bug.
-        return onBase.crashed() || (onBase.sensitive() && !baseBugs.lacksACall(base, finding));
+        return onBase.crashed() || (onBase.sensitive() && !baseBugs.lacksCallOf(base, finding));
     }
 }

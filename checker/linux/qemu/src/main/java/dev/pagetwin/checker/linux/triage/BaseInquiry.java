@@ -87,7 +87,7 @@ final class BaseInquiry {
         Failure failure = finding.failure();
         // Calls count from 1. A failure at call 0 belongs to no call of the program.
         boolean crashedInLeakCheck = failure.crashed() && failure.call() == 0 && disputed.leakReadings() != 0;
-        if (!baseBugs.covers(finding) || !crashedInLeakCheck) {
+        if (!baseBugs.hasBugCovering(finding) || !crashedInLeakCheck) {
             return Optional.empty();
         }
         Failure onBase = trimmed.runOn(base, Runner.LEAK_READINGS).failure();
@@ -111,14 +111,14 @@ final class BaseInquiry {
             sweeps.logWithoutVariants(Question.OTHER_FAILURE, Answer.NOT_SHOWN);
             return Optional.empty();
         }
-        if (baseBugs.lacksACall(base, finding)) {
+        if (baseBugs.lacksCallOf(base, finding)) {
             // The base fails only because it does not have one of the calls, which excuses nothing.
             sweeps.logWithoutVariants(Question.OTHER_FAILURE, Answer.LACKS_A_CALL);
             return Optional.of(new New(finding));
         }
         sweeps.logWithoutVariants(Question.OTHER_FAILURE, Answer.FAILS);
         if (onBase.crashed() || DisputedFailure.accountsFor(onBase, finding.failure())) {
-            baseBugs.confirm(Signature.of(onBase));
+            baseBugs.noteSeenOnBase(Signature.of(onBase));
             return Optional.of(new Known(finding, Rule.BASE_FAILS_TOO));
         }
         boolean isFromSameCheck = onBase.source() == finding.failure().source();
@@ -205,7 +205,7 @@ final class BaseInquiry {
 
     /** Varies the settings for swap and reclaim, but only if the failure matches a known bug of the base. */
     private Optional<Judgement> tryOtherSettings() {
-        if (!baseBugs.covers(finding)) {
+        if (!baseBugs.hasBugCovering(finding)) {
             return Optional.empty();
         }
         Stream<Finding> variants = otherSetups().stream()
@@ -244,7 +244,7 @@ final class BaseInquiry {
      * known bug may show on the base only in those later calls.
      */
     private Optional<Judgement> tryLaterCalls() {
-        if (!baseBugs.covers(finding) || trimmed.equals(finding)) {
+        if (!baseBugs.hasBugCovering(finding) || trimmed.equals(finding)) {
             return Optional.empty();
         }
         boolean failsLater = baseFailureExceptLeak(finding) != null;
@@ -260,7 +260,7 @@ final class BaseInquiry {
 
     /** Records that the base has the bug, and returns the judgement that excuses the patch. */
     private Optional<Judgement> confirmedOnBase(Rule rule) {
-        baseBugs.confirm(Signature.of(finding.failure()));
+        baseBugs.noteSeenOnBase(Signature.of(finding.failure()));
         return Optional.of(new Known(finding, rule));
     }
 

@@ -41,7 +41,7 @@ final class BaseKnowledge {
      * Whether the base does not have a call of these programs. It then fails on them, which says nothing about the
      * patch.
      */
-    boolean lacksACall(Runner base, Finding finding) {
+    boolean lacksCallOf(Runner base, Finding finding) {
         Capabilities ofBase = features(base);
         return finding.programs().stream().anyMatch(program -> ofBase.lacks(program) != null);
     }
@@ -57,7 +57,7 @@ final class BaseKnowledge {
     }
 
     /** Records a bug that the judge has seen on the base. */
-    void confirm(Signature signature) {
+    void noteSeenOnBase(Signature signature) {
         confirmed.add(signature);
     }
 
@@ -77,30 +77,30 @@ final class BaseKnowledge {
     }
 
     /** Whether the baseline accepts this title with any program. */
-    boolean listsTitle(Failure failure) {
+    boolean baselineAcceptsTitle(Failure failure) {
         return baseline.contains(Signature.of(failure));
     }
 
-    boolean isListed(Finding finding) {
+    boolean isInBaseline(Finding finding) {
         return baseline.stream().anyMatch(known -> known.covers(finding.signature()));
     }
 
-    boolean isConfirmed(Finding finding) {
+    boolean wasSeenOnBase(Finding finding) {
         return confirmed.stream().anyMatch(known -> known.covers(finding.signature()));
     }
 
     /** Whether a listed or confirmed bug has this title, and needs no prerequisite that the program lacks. */
-    boolean covers(Finding finding) {
-        return isListed(finding) || isConfirmed(finding);
+    boolean hasBugCovering(Finding finding) {
+        return isInBaseline(finding) || wasSeenOnBase(finding);
     }
 
     /**
      * Whether the base has failed with this title, or a listed bug needs at most one prerequisite more than the program
      * has.
      */
-    boolean resembles(Finding finding) {
+    boolean hasBugResembling(Finding finding) {
         Signature signature = finding.signature();
-        return covers(finding)
+        return hasBugCovering(finding)
                 || examples.containsKey(finding.failure().identity())
                 || baseline.stream().anyMatch(known -> almostCovers(known, signature));
     }

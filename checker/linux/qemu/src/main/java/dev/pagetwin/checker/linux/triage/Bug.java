@@ -24,7 +24,7 @@ public record Bug(Signature signature, Judgement judgement, int count, boolean h
         return judgement.finding();
     }
 
-    public boolean known() {
+    public boolean isKnown() {
         return judgement instanceof Judgement.Known;
     }
 
@@ -33,7 +33,7 @@ public record Bug(Signature signature, Judgement judgement, int count, boolean h
     }
 
     /** Whether the bug is new, and nothing suggests that the base has it. */
-    public boolean isBaseCleared() {
+    public boolean isNewAndRuledOutOnBase() {
         return judgement instanceof Judgement.New blamed && blamed.baseCleared() && !harmsBase;
     }
 
@@ -48,7 +48,7 @@ public record Bug(Signature signature, Judgement judgement, int count, boolean h
     }
 
     boolean covers(Signature otherSignature, Judgement other) {
-        boolean agreeOnKnown = known() == (other instanceof Judgement.Known);
+        boolean agreeOnKnown = isKnown() == (other instanceof Judgement.Known);
         // An unconfirmed bug must not hide a new one.
         boolean hidesNewBug = other instanceof Judgement.New && !isNew();
         if (!agreeOnKnown || hidesNewBug) {

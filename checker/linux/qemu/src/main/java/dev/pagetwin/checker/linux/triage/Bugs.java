@@ -63,7 +63,7 @@ public final class Bugs {
     public @Nullable Bug add(List<Program> before, Program program, List<Failure> failures) {
         Bug bug = null;
         for (Failure failure : failures) {
-            if (bug == null || bug.known()) {
+            if (bug == null || bug.isKnown()) {
                 Bug next = add(new Finding(before, program, failure));
                 if (next != null) {
                     bug = next;
@@ -81,10 +81,10 @@ public final class Bugs {
      * Adds a failure as the search has found it, and returns its bug. Returns null if it was only a cache that filled.
      */
     public @Nullable Bug add(Finding unshrunk) {
-        if (judge.isCache(unshrunk)) {
+        if (judge.isOnlyFillingCache(unshrunk)) {
             return null;
         }
-        Judgement.Known known = judge.alreadyKnown(unshrunk);
+        Judgement.Known known = judge.judgeIfPlainlyKnown(unshrunk);
         if (known != null) {
             // The finding's program is not shrunk, so its prerequisites mean nothing.
             return mergeOrAdd(Signature.of(unshrunk.failure()), new TriageResult(known, List.of()));
@@ -100,7 +100,7 @@ public final class Bugs {
         Runnable discardSaved = listener.save(unshrunk);
         TriageResult result = judge.triage(unshrunk, /* shrink= */ true);
         Bug bug = mergeOrAdd(result.judgement().finding().signature(), result);
-        if (bug.known() || bug.count() > 1) {
+        if (bug.isKnown() || bug.count() > 1) {
             discardSaved.run();
         }
         return bug;
@@ -114,7 +114,7 @@ public final class Bugs {
         // If a baseline file accepts all those bugs, or is likely to, a failure that is merged with them goes
         // unnoticed.
         boolean mayBeAccepted = sameTitle.stream()
-                .allMatch(bug -> unshrunk.failure().source() == Failure.Source.BASE || judge.listed(bug.finding()));
+                .allMatch(bug -> unshrunk.failure().source() == Failure.Source.BASE || judge.isInBaseline(bug.finding()));
         // A promise is a guarantee of the kernel's ABI, and each of its test cases can be a separate bug.
         boolean mergingCouldHideBug = mayBeAccepted || Promise.isTest(unshrunk.program());
         if (!mergingCouldHideBug) {
@@ -133,7 +133,7 @@ public final class Bugs {
             }
         }
         Bug bug =
-                new Bug(signature, judgement, /* count= */ 1, judge.harmsBase(judgement.finding()), result.attempts());
+                new Bug(signature, judgement, /* count= */ 1, judge.mayHarmBase(judgement.finding()), result.attempts());
         bugs.add(bug);
         listener.found(bug);
         return bug;

@@ -42,7 +42,7 @@ record DisputedFailure(
      * against released kernels. So it is kept private, unless exhaustive sweeps fail to find it on the base.
      */
     boolean resemblesSecurityBugOfBase() {
-        return finding.failure().sensitive() && baseBugs.resembles(finding);
+        return finding.failure().sensitive() && baseBugs.hasBugResembling(finding);
     }
 
     /** Whether only exhaustive sweeps can let the failure be published, and the program is short enough for them. */

@@ -94,7 +94,7 @@ public final class Judge {
     }
 
     /** Reports the judge's current activity to {@code progressListener}, for a progress line. */
-    public void watch(Consumer<String> progressListener) {
+    public void reportProgressTo(Consumer<String> progressListener) {
         this.progressListener = progressListener;
     }
 
@@ -102,7 +102,7 @@ public final class Judge {
      * Notes a failure that a search has seen on the base. If the patched kernel later fails with the same title, the
      * judge tries more variants on the base.
      */
-    public void failsOnBase(Finding finding) {
+    public void noteFailureOnBase(Finding finding) {
         baseBugs.addExample(finding);
     }
 
@@ -112,21 +112,21 @@ public final class Judge {
     }
 
     /** Notes what the base has shown in earlier searches. */
-    public void learn(BaseFailures earlier) {
-        earlier.confirmed().forEach(baseBugs::confirm);
+    public void learnFromEarlierSearches(BaseFailures earlier) {
+        earlier.confirmed().forEach(baseBugs::noteSeenOnBase);
         earlier.examples().forEach(baseBugs::addExample);
     }
 
     /** Whether the baseline covers a failure. */
-    boolean listed(Finding finding) {
-        return baseBugs.isListed(finding);
+    boolean isInBaseline(Finding finding) {
+        return baseBugs.isInBaseline(finding);
     }
 
     /**
      * Whether the programs of a finding may show a security bug of the base. They might then work against released
      * kernels, and must stay private.
      */
-    public boolean harmsBase(Finding finding) {
+    public boolean mayHarmBase(Finding finding) {
         Runner unpatched = base;
         return unpatched != null && harmCheck.mayHarm(unpatched, finding);
     }
@@ -135,13 +135,13 @@ public final class Judge {
      * A cheap first check, without shrinking. Returns the judgement if the failure is plainly known, or null if it
      * needs {@link #judge}.
      */
-    public @Nullable Known alreadyKnown(Finding unshrunk) {
+    public @Nullable Known judgeIfPlainlyKnown(Finding unshrunk) {
         if (boundedCaches.explainsLeak(unshrunk)) {
             return new Known(unshrunk, Rule.BOUNDED_CACHE);
         }
         Runner unpatched = base;
         if (unpatched == null) {
-            return baseBugs.listsTitle(unshrunk.failure()) ? new Known(unshrunk, Rule.BASELINE) : null;
+            return baseBugs.baselineAcceptsTitle(unshrunk.failure()) ? new Known(unshrunk, Rule.BASELINE) : null;
         }
         return unshrunk.alone().failsAlikeOn(unpatched) ? sameOnBase(unshrunk) : null;
     }
@@ -151,7 +151,7 @@ public final class Judge {
      * counter grow over a few runs. It is a cache if that counter includes caches, and the full leak check, which makes
      * more runs, finds no leak.
      */
-    public boolean isCache(Finding unshrunk) {
+    public boolean isOnlyFillingCache(Finding unshrunk) {
         return unshrunk.failure().kind() == Failure.Kind.LEAK
                 && LeakCounter.holdsCaches(unshrunk.failure().subject())
                 && unshrunk.repeatedOn(patched) == null;
@@ -213,7 +213,7 @@ public final class Judge {
     }
 
     private Judgement judgeUnrepeatable(Finding unshrunk) {
-        if (!baseBugs.covers(unshrunk)) {
+        if (!baseBugs.hasBugCovering(unshrunk)) {
             return new Unconfirmed(unshrunk, Reason.DOES_NOT_REPEAT);
         }
         return new Known(unshrunk, base == null ? Rule.BASELINE : Rule.KNOWN_AND_UNREPEATABLE);
@@ -227,8 +227,8 @@ public final class Judge {
 
     /** Judges a failure that repeats when there is no base: it is known if the baseline lists it, and else new. */
     private Judgement judgeAgainstBaseline(Finding repeated, boolean shrink, List<Attempt> log) {
-        Finding shrunk = shrink ? shrink(repeated, ACCEPT_EVERY_CANDIDATE, baseBugs::isListed, log) : repeated;
-        return baseBugs.isListed(shrunk) ? new Known(shrunk, Rule.BASELINE) : new New(shrunk);
+        Finding shrunk = shrink ? shrink(repeated, ACCEPT_EVERY_CANDIDATE, baseBugs::isInBaseline, log) : repeated;
+        return baseBugs.isInBaseline(shrunk) ? new Known(shrunk, Rule.BASELINE) : new New(shrunk);
     }
 
     /** Judges a failure that repeats, by running it on the base before and after shrinking. */
@@ -255,7 +255,7 @@ public final class Judge {
             }
             // Shrinking has turned the failure into a bug that the base has too. Shrink again, and this time reject
             // each candidate that fails on the base. That is slower.
-            baseBugs.confirm(shrunk.signature());
+            baseBugs.noteSeenOnBase(shrunk.signature());
             baseBugs.addExample(shrunk);
             shrunk = shrink(repeated, next -> !next.failsAlikeOn(unpatched), NONE_LOOKS_KNOWN, log);
         }
@@ -294,8 +294,8 @@ public final class Judge {
         if (stop.shouldStop()) {
             return new Unconfirmed(finding, Reason.INTERRUPTED);
         }
-        if (baseBugs.covers(finding) && !runsPatch(unpatched, finding.cut())) {
-            baseBugs.confirm(Signature.of(finding.failure()));
+        if (baseBugs.hasBugCovering(finding) && !runsPatch(unpatched, finding.cut())) {
+            baseBugs.noteSeenOnBase(Signature.of(finding.failure()));
             return new Known(finding, Rule.NO_CHANGED_CODE);
         }
         TriageResult result = inquiries.computeIfAbsent(finding, key -> runInquiry(unpatched, finding));
@@ -340,7 +340,7 @@ public final class Judge {
 
     /** Records that the base has a failure, and returns the judgement that says so. */
     private Known sameOnBase(Finding finding) {
-        baseBugs.confirm(Signature.of(finding.failure()));
+        baseBugs.noteSeenOnBase(Signature.of(finding.failure()));
         baseBugs.addExample(finding);
         return new Known(finding, Rule.SAME_ON_BASE);
     }

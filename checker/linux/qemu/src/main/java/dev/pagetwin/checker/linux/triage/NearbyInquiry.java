@@ -78,7 +78,7 @@ final class NearbyInquiry {
         if (disputed.deservesExhaustiveSweeps()) {
             return BaseSweeps.EXHAUSTIVE_BUDGET;
         }
-        return disputed.baseBugs().resembles(disputed.finding()) ? BUDGET_IF_SIMILAR_BUG_KNOWN : SHORT_BUDGET;
+        return disputed.baseBugs().hasBugResembling(disputed.finding()) ? BUDGET_IF_SIMILAR_BUG_KNOWN : SHORT_BUDGET;
     }
 
     /** The nearby programs, each as a variant of the finding. They may borrow calls from the base's known failures. */
@@ -94,7 +94,7 @@ final class NearbyInquiry {
 
     private boolean baseHasCrashedWithSameTitle() {
         Finding finding = disputed.finding();
-        return disputed.baseBugs().isConfirmed(finding) && finding.failure().source().inKernel();
+        return disputed.baseBugs().wasSeenOnBase(finding) && finding.failure().source().inKernel();
     }
 
     private boolean baseFailsNearbyWhenRetimed() {

@@ -27,7 +27,7 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
     private static final int REPEATS = Disturbance.SWEEP.size() / 4;
 
     /** The first regression in a program, or null. */
-    public @Nullable Finding in(List<Program> earlier, Program program) {
+    public @Nullable Finding findRegression(List<Program> earlier, Program program) {
         return Finding.regression(tested, base, earlier, program);
     }
 
@@ -50,7 +50,7 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
 
     /** Runs a finding's programs on both kernels. Returns their regression if it is the expected one, or else null. */
     private @Nullable Finding reproduce(Finding finding) {
-        Finding found = in(finding.earlier(), finding.program());
+        Finding found = findRegression(finding.earlier(), finding.program());
         return found != null && found.failure().sameAs(finding.failure()) ? found : null;
     }
 
@@ -65,7 +65,7 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
             return repeated != null;
         };
         Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(finding));
-        Noise.Decision<Finding> decision = Noise.decide(variants, this::onBase, repeatsWithPatch, REPEATS, stop);
+        Noise.Decision<Finding> decision = Noise.decide(variants, this::sightingOnBase, repeatsWithPatch, REPEATS, stop);
         log.add(Attempt.OnBase.of(Attempt.Question.OTHER_FRAMES, decision));
         if (decision.isReal() || decision.cause() == Noise.Cause.CHANCE) {
             log.add(new Attempt.Repeat(decision.isReal()));
@@ -79,7 +79,7 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
         };
     }
 
-    private Noise.Sighting onBase(Finding variant) {
+    private Noise.Sighting sightingOnBase(Finding variant) {
         Outcome outcome = base.run(variant.earlier(), variant.program(), /* profile= */ false);
         Failure failure = outcome.failure();
         boolean failsAlike = failure != null && failure.sameAs(variant.failure());

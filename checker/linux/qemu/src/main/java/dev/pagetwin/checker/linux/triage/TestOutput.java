@@ -16,10 +16,10 @@ import java.util.regex.Pattern;
  * {@code Documentation/dev-tools/ktap.rst}.
  *
  * @param cases the result lines, by their number. Names cannot serve as keys: they repeat, and change with the result.
- * @param ending what is wrong apart from the cases, such as {@code was killed by SIGBUS}; else empty
+ * @param abnormalEnding what is wrong apart from the cases, such as {@code was killed by SIGBUS}; else empty
  * @param skipped whether the whole program skipped itself
  */
-public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean skipped) {
+public record TestOutput(SortedMap<Integer, Case> cases, String abnormalEnding, boolean skipped) {
     /** A result line, such as {@code not ok 3 name}. Group 2 is its number, if it has one. */
     private static final Pattern RESULT = Pattern.compile("(not )?ok(?: (\\d{1,9})\\b.*| .*)?");
 
@@ -78,7 +78,7 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
         long status = run.waitStatus();
         // The plan "1..0" is KTAP's way to skip a whole test.
         boolean skipped = status == SKIP_WAIT_STATUS || plannedCases == 0;
-        return new TestOutput(cases, ending(status, cases.values(), plannedCases, bailedOut), skipped);
+        return new TestOutput(cases, abnormalEnding(status, cases.values(), plannedCases, bailedOut), skipped);
     }
 
     /**
@@ -98,7 +98,7 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
     }
 
     /** Says what is wrong with the way a program has ended, beyond what its cases say; empty if nothing is. */
-    private static String ending(long status, Collection<Case> cases, int plannedCases, boolean bailedOut) {
+    private static String abnormalEnding(long status, Collection<Case> cases, int plannedCases, boolean bailedOut) {
         if (status < 0) {
             // The kernel has failed before the program could end.
             return "";
@@ -120,8 +120,8 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
     }
 
     /** Whether some case has passed. A program without cases passes by ending normally. */
-    public boolean passedAny() {
-        return cases.isEmpty() ? ending.isEmpty() && !skipped : count(KtapResult.OK) > 0;
+    public boolean hasPassedAnyCase() {
+        return cases.isEmpty() ? abnormalEnding.isEmpty() && !skipped : count(KtapResult.OK) > 0;
     }
 
     /**
@@ -135,9 +135,9 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
                 problems.put("case " + number + " fails", result.line);
             }
         });
-        if (!ending.isEmpty()) {
-            problems.put(ending, "the program " + ending);
-        } else if (skipped && !reference.skipped && reference.passedAny()) {
+        if (!abnormalEnding.isEmpty()) {
+            problems.put(abnormalEnding, "the program " + abnormalEnding);
+        } else if (skipped && !reference.skipped && reference.hasPassedAnyCase()) {
             problems.put("skips itself", "the program skips itself");
         } else {
             reference.cases.forEach((number, result) -> {
@@ -159,13 +159,13 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
     /** A summary such as {@code 3 passed, 0 failed, 1 skipped}, for a program that has ended. */
     public String summary() {
         if (cases.isEmpty()) {
-            if (!ending.isEmpty()) {
-                return ending;
+            if (!abnormalEnding.isEmpty()) {
+                return abnormalEnding;
             }
             return skipped ? "skipped itself" : "exited with code 0";
         }
         return count(KtapResult.OK) + " passed, " + count(KtapResult.NOT_OK) + " failed, " + count(KtapResult.SKIP)
-                + " skipped" + (ending.isEmpty() ? "" : "; " + ending);
+                + " skipped" + (abnormalEnding.isEmpty() ? "" : "; " + abnormalEnding);
     }
 
     /** The summary of any run, with the titles of the kernel's failures. */

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.oracle.Execution;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
-import dev.pagetwin.checker.linux.triage.ProgramJudge;
+import dev.pagetwin.checker.linux.triage.ProgramJudgement;
 import dev.pagetwin.checker.linux.triage.TestOutput;
 import java.util.Set;
 
@@ -21,20 +21,20 @@ public sealed interface ProgramEvidence extends Evidence {
      * @param listed the signatures of the known failures of a kernel without a base
      */
     record ProgramProblem(
-            String test, ProgramJudge.Problem problem, ProgramJudge runs, boolean inBase, Set<String> listed)
+            String test, ProgramJudgement.Problem problem, ProgramJudgement runs, boolean inBase, Set<String> listed)
             implements ProgramEvidence {
         /** Whether the base has the same problem, and that clears the patch. */
         boolean isExcusedByBase() {
             // The test of a new interface fails on the base in any case, so that excuses nothing.
             boolean newTestFails = problem.failure() == null && !inBase;
-            return problem.blame() == ProgramJudge.Blame.KNOWN
+            return problem.blame() == ProgramJudgement.Blame.KNOWN
                     && !newTestFails
                     && runs.run().hasEnded();
         }
 
         /** Whether the runs do not show that the problem is new. */
         boolean isUnattributed() {
-            return problem.blame() != ProgramJudge.Blame.NEW;
+            return problem.blame() != ProgramJudgement.Blame.NEW;
         }
 
         /** Whether an existing selftest reports a failure, and there is no base to show if it always did. */
@@ -65,7 +65,7 @@ public sealed interface ProgramEvidence extends Evidence {
         public TestResult addDetails(TestResult result) {
             Failure failure = problem.failure();
             return result.withSignature(signature())
-                    .withDetail(failure == null || runs.withholds(problem) ? "" : failure.explanation());
+                    .withDetail(failure == null || runs.mustWithhold(problem) ? "" : failure.explanation());
         }
     }
 
@@ -76,7 +76,7 @@ public sealed interface ProgramEvidence extends Evidence {
         }
 
         boolean passedAnyCase() {
-            return TestOutput.of(run).passedAny();
+            return TestOutput.of(run).hasPassedAnyCase();
         }
 
         @Override

@@ -83,7 +83,7 @@ public final class VerdictTable {
             when(
                             TriagedFailure.class,
                             "a rule of triage excuses it",
-                            failure -> failure.bug().known())
+                            failure -> failure.bug().isKnown())
                     .thenKnown("The report names the rule."),
             when(
                             TriagedFailure.class,

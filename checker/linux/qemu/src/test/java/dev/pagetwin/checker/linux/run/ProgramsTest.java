@@ -13,7 +13,7 @@ import dev.pagetwin.checker.linux.report.ProgramReport;
 import dev.pagetwin.checker.linux.series.kbuild.program.UserProgram;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
-import dev.pagetwin.checker.linux.triage.ProgramJudge;
+import dev.pagetwin.checker.linux.triage.ProgramJudgement;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ class ProgramsTest {
     private static final Path TREE = Path.of("linux");
 
     /** Runs are separated by slashes, and the last one repeats. Each is a wait status and its lines. */
-    private static ProgramJudge.Kernel kernel(String script) {
+    private static ProgramJudgement.Kernel kernel(String script) {
         String[] runs = script.split("/");
         return (start, leaks) -> {
             String run = runs[Math.min(start, runs.length - 1)];
@@ -88,7 +88,7 @@ class ProgramsTest {
         """)
     void givesEachProgramItsVerdict(String patched, String base, boolean old, String expected) {
         List<TestResult> results = new CompiledProgram("a.c", new byte[0], old)
-                .results(ProgramJudge.of(kernel(patched), base == null ? null : kernel(base)), Set.of(), Baseline.NONE);
+                .results(ProgramJudgement.of(kernel(patched), base == null ? null : kernel(base)), Set.of(), Baseline.NONE);
         assertThat(results).extracting(TestResult::text).containsExactly(expected);
         assertThat(results.toString().contains("secret")).isEqualTo(expected.contains("secret"));
     }
@@ -140,7 +140,7 @@ class ProgramsTest {
     }
 
     private static List<String> describeBase(String patched, String base) {
-        return new ProgramReport("a.c", ProgramJudge.of(kernel(patched), kernel(base))).describeBase();
+        return new ProgramReport("a.c", ProgramJudgement.of(kernel(patched), kernel(base))).describeBase();
     }
 
     @Test

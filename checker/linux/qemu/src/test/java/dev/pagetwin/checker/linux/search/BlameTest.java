@@ -99,7 +99,7 @@ class BlameTest {
     @StatisticsReport(onFailureOnly = true)
     void aKernelIsNeverBlamedAgainstItself(@ForAll("baseBugs") String kernel, @ForAll int seed) {
         List<Bug> bugs = search(kernel, kernel, seed, SHORT, unused -> false).bugs();
-        assertThat(bugs).allMatch(Bug::known);
+        assertThat(bugs).allMatch(Bug::isKnown);
         Statistics.collect(!bugs.isEmpty());
         Statistics.coverage(hit -> hit.check(true).percentage(percent -> percent > 50));
     }
@@ -113,7 +113,7 @@ class BlameTest {
                 .make(Checks.DIRECTED, "default; madvise.cold", "default; migrate")
                 .check(LONG, Strategy.RACES, Strategy.FAULT_INJECTION)
                 .bugs();
-        assertThat(bugs).isNotEmpty().allMatch(Bug::known);
+        assertThat(bugs).isNotEmpty().allMatch(Bug::isKnown);
     }
 
     @Property(seed = "1")

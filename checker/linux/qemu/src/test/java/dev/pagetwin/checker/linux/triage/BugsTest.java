@@ -49,7 +49,7 @@ class BugsTest implements Bugs.Listener {
     void discardsTheProgramOfAKnownBug() {
         String patched = "warning new_name on mlock";
         Bugs bugs = new Bugs(judge(patched, "warning old_name on mlock", Stop.NEVER), this);
-        assertThat(bugs.add(finding(patched, LOCKS)).known()).isTrue();
+        assertThat(bugs.add(finding(patched, LOCKS)).isKnown()).isTrue();
         assertThat(saved).isEmpty();
     }
 
@@ -112,7 +112,7 @@ class BugsTest implements Bugs.Listener {
         Program program = Program.parse("setup pages=2; mmap len=2; madvise.guard-install va=1; mlock");
         Bug bug = new Bugs(judge(patched, base, Stop.NEVER), this).add(finding(patched, program));
         assertThat(bug.isNew()).isTrue();
-        assertThat(bug.isBaseCleared()).isEqualTo(cleared);
+        assertThat(bug.isNewAndRuledOutOnBase()).isEqualTo(cleared);
     }
 
     @ParameterizedTest
@@ -120,8 +120,8 @@ class BugsTest implements Bugs.Listener {
     void aBoundedCacheHidesNoLeakFromIt(String call) {
         String patched = "cache 64 new objects on mmap; leak new objects on " + call;
         Bugs bugs = new Bugs(judge(patched, "", Stop.NEVER), this);
-        assertThat(bugs.add(finding(patched, LOCKS)).known()).isTrue();
-        assertThat(bugs.add(finding(patched, FORKS)).known()).isTrue();
+        assertThat(bugs.add(finding(patched, LOCKS)).isKnown()).isTrue();
+        assertThat(bugs.add(finding(patched, FORKS)).isKnown()).isTrue();
         Bug leak = bugs.add(finding(patched, Program.parse("setup; mmap; " + call)));
         assertThat(leak.isNew()).isTrue();
         assertThat(leak.finding().program().toString()).contains("munlock");

@@ -23,7 +23,7 @@ class JudgeProgressTest {
         Capabilities features = new Capabilities("0.0", FakeVm.PAGE_SIZE, Map.of(), /* countsSlabs= */ true);
         Judge judge = new Judge(patched, features, base, new BitSet(), List.of(), Stop.NEVER);
         List<String> shown = new ArrayList<>();
-        judge.watch(shown::add);
+        judge.reportProgressTo(shown::add);
         Program program = Program.parse("setup; mmap; load; munlock; load");
 
         judge.judge(new Finding(program, patched.run(program).failure()), /* shrink= */ true);

@@ -271,12 +271,12 @@ class JudgeTest {
     void screensWithoutRunningTheKernelUnderTest() {
         String kernel = "warning f on mlock";
         Finding raw = finding(kernel, PROGRAM);
-        assertThat(rule(judge("", null, Stop.NEVER, "WARNING in f").alreadyKnown(raw)))
+        assertThat(rule(judge("", null, Stop.NEVER, "WARNING in f").judgeIfPlainlyKnown(raw)))
                 .isEqualTo(Rule.BASELINE);
-        assertThat(rule(judge("", kernel, Stop.NEVER).alreadyKnown(raw))).isEqualTo(Rule.SAME_ON_BASE);
-        assertThat(judge("", null, Stop.NEVER, "WARNING in g").alreadyKnown(raw))
+        assertThat(rule(judge("", kernel, Stop.NEVER).judgeIfPlainlyKnown(raw))).isEqualTo(Rule.SAME_ON_BASE);
+        assertThat(judge("", null, Stop.NEVER, "WARNING in g").judgeIfPlainlyKnown(raw))
                 .isNull();
-        assertThat(judge("", "", Stop.NEVER, "WARNING in f").alreadyKnown(raw)).isNull();
+        assertThat(judge("", "", Stop.NEVER, "WARNING in f").judgeIfPlainlyKnown(raw)).isNull();
     }
 
     @ParameterizedTest
@@ -301,7 +301,7 @@ class JudgeTest {
         String patched = base + "; warning f on madvise.pageout race=1";
         assertThat(judgement(patched, base)).isInstanceOf(New.class);
         Judge judge = judge(patched, base, Stop.NEVER);
-        assertThat(judge.alreadyKnown(finding(base, Program.parse("setup; fork child=B"))))
+        assertThat(judge.judgeIfPlainlyKnown(finding(base, Program.parse("setup; fork child=B"))))
                 .isNotNull();
         assertThat(reason(judge.judge(finding(patched, PROGRAM), /* shrink= */ true)))
                 .isEqualTo(Reason.NEW_PATH_TO_KNOWN_CRASH);
@@ -330,7 +330,7 @@ class JudgeTest {
     void aNewBugWithAKnownTitleIsBlamed(String added, String base) {
         String patched = base + "; " + added;
         Judge judge = judge(patched, base, Stop.NEVER);
-        assertThat(judge.alreadyKnown(finding(base, Program.parse("setup; mmap; store data=1; fork child=B; read"))))
+        assertThat(judge.judgeIfPlainlyKnown(finding(base, Program.parse("setup; mmap; store data=1; fork child=B; read"))))
                 .isNotNull();
         Judgement judgement = judge.judge(finding(patched, PROGRAM), /* shrink= */ true);
         assertThat(judgement).isEqualTo(new New(judgement.finding(), /* baseCleared= */ true));
@@ -346,7 +346,7 @@ class JudgeTest {
         String base = "warning f on mlock, kswapd";
         String patched = "warning f on mlock";
         Judge judge = judge(patched, base, Stop.NEVER);
-        judge.failsOnBase(finding(base, Program.parse("setup; mmap; mlock; kswapd")));
+        judge.noteFailureOnBase(finding(base, Program.parse("setup; mmap; mlock; kswapd")));
         assertThat(reason(judge.judge(finding(patched, PROGRAM), /* shrink= */ true)))
                 .isEqualTo(Reason.BASE_FAILS_NEARBY);
     }
@@ -472,7 +472,7 @@ class JudgeTest {
         String base = "wrong-data on fork, read";
         String patched = "wrong-data on madvise.pageout race=1, read";
         Judge judge = judge(patched, base, Stop.NEVER);
-        judge.failsOnBase(finding(base, Program.parse("setup; mmap; fork child=B; read")));
+        judge.noteFailureOnBase(finding(base, Program.parse("setup; mmap; fork child=B; read")));
         Judgement judgement = judge.judge(finding(patched, PROGRAM), /* shrink= */ true);
         assertThat(judgement).isEqualTo(new New(judgement.finding(), /* baseCleared= */ true));
     }
@@ -523,7 +523,7 @@ class JudgeTest {
         Judgement judgement = judge.judge(finding(patched, PROGRAM), /* shrink= */ true);
 
         assertThat(reason(judgement)).isEqualTo(Reason.BASE_FAILS_NEARBY);
-        assertThat(judge.harmsBase(judgement.finding())).isEqualTo(harmsBase);
+        assertThat(judge.mayHarmBase(judgement.finding())).isEqualTo(harmsBase);
     }
 
     @ParameterizedTest
@@ -536,7 +536,7 @@ class JudgeTest {
                 judge.judge(finding("lost-data on madvise.pageout race=1, read", race), /* shrink= */ true);
 
         assertThat(reason(judgement)).isEqualTo(Reason.DOES_NOT_REPEAT);
-        assertThat(judge.harmsBase(judgement.finding())).isEqualTo(harmsBase);
+        assertThat(judge.mayHarmBase(judgement.finding())).isEqualTo(harmsBase);
     }
 
     @ParameterizedTest
@@ -611,9 +611,9 @@ class JudgeTest {
         String base = "warning f on fork";
         String patched = base + "; warning f on madvise.pageout race=1";
         Judge first = judge(patched, base, Stop.NEVER);
-        first.alreadyKnown(finding(base, Program.parse("setup; fork child=B")));
+        first.judgeIfPlainlyKnown(finding(base, Program.parse("setup; fork child=B")));
         Judge further = judge(patched, base, Stop.NEVER);
-        further.learn(first.baseFailures());
+        further.learnFromEarlierSearches(first.baseFailures());
         assertThat(reason(further.judge(finding(patched, PROGRAM), /* shrink= */ true)))
                 .isEqualTo(Reason.NEW_PATH_TO_KNOWN_CRASH);
     }

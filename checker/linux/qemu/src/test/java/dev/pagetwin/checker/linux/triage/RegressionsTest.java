@@ -27,7 +27,7 @@ class RegressionsTest {
 
     private static Finding regression(String patched, String base, Program program) {
         return new Regressions(JudgeTest.runner(patched), JudgeTest.runner(base), FakeSearch.FEATURES, Stop.NEVER)
-                .in(List.of(), program);
+                .findRegression(List.of(), program);
     }
 
     private static Judgement judgement(String patched, String base) {

@@ -22,8 +22,8 @@ import dev.pagetwin.checker.linux.series.patch.OrderingChange;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Judgement;
-import dev.pagetwin.checker.linux.triage.ProgramJudge;
-import dev.pagetwin.checker.linux.triage.ProgramJudge.Blame;
+import dev.pagetwin.checker.linux.triage.ProgramJudgement;
+import dev.pagetwin.checker.linux.triage.ProgramJudgement.Blame;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.BehaviourChange;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.GainedFeature;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.IncompleteComparison;
@@ -192,8 +192,8 @@ class VerdictTableTest {
     }
 
     private static Evidence complaint(Blame blame, Execution onBase, boolean inBase, String... listed) {
-        ProgramJudge.Problem problem = new ProgramJudge.Problem("case 1 fails", "not ok 1", null, blame);
+        ProgramJudgement.Problem problem = new ProgramJudgement.Problem("case 1 fails", "not ok 1", null, blame);
         return new ProgramProblem(
-                "a.c", problem, new ProgramJudge(EXITED, onBase, List.of(problem)), inBase, Set.of(listed));
+                "a.c", problem, new ProgramJudgement(EXITED, onBase, List.of(problem)), inBase, Set.of(listed));
     }
 }

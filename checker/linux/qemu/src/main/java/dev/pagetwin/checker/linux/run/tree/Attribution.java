@@ -124,7 +124,7 @@ final class Attribution {
     private boolean deservesBuild(Question question, boolean isFailure) {
         Bisection bisection = question.bisection();
         // next() is the version to test next. It is empty once the bisection is over.
-        if (context.stop().shouldStop() || bisection.next().isEmpty()) {
+        if (context.stop().shouldStop() || bisection.nextVersionToTest().isEmpty()) {
             return false;
         }
         boolean hasSingleSuspect = bisection.suspects().size() == 1;
@@ -135,10 +135,10 @@ final class Attribution {
      * Builds the version that the {@code leading} question needs next, and tests it for all questions that can use it.
      */
     private void testNextVersion(Question leading, List<Question> questions) {
-        int version = leading.bisection().next().orElseThrow();
+        int version = leading.bisection().nextVersionToTest().orElseThrow();
         List<Question> servedQuestions = questions.stream()
                 .filter(question -> question.target().equals(leading.target())
-                        && question.bisection().canUse(version))
+                        && question.bisection().isWorthTesting(version))
                 .toList();
         Series series = leading.session().series();
         String name = "patch " + version + "/" + series.patches().size();

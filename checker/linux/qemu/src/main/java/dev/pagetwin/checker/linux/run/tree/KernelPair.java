@@ -151,7 +151,7 @@ record KernelPair(
             KernelPair pair = new KernelPair(further, coverage, furtherVm, guests.runner(furtherVm), base);
             return pair.test(run -> {
                 // Tell the new judge which failures of the base the earlier sessions have found.
-                run.judge().learn(earlier.ofBase());
+                run.judge().learnFromEarlierSearches(earlier.ofBase());
                 command.accept(pair, run);
             });
         }

@@ -246,7 +246,7 @@ final class LinuxRun {
         List<TestResult> results = new ArrayList<>(tested);
         // Changes to memory barriers and similar primitives get a result of their own.
         ChangedOrdering ordering =
-                new ChangedOrdering(OrderingChange.in(session.series().changes()));
+                new ChangedOrdering(OrderingChange.findIn(session.series().changes()));
         if (!ordering.changes().isEmpty()) {
             results.add(VerdictTable.judge(ordering));
             summary.reportChangedOrdering(ordering);

@@ -61,7 +61,7 @@ final class LockOrder {
                     earlier,
                     program,
                     runner.run(earlier, program, /* profile= */ false).failures());
-            if (bug != null && !bug.known()) {
+            if (bug != null && !bug.isKnown()) {
                 break;
             }
             // Lockdep turns itself off after a report. So start over, and run the sequence without this program.

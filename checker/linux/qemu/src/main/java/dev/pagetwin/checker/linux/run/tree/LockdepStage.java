@@ -149,7 +149,7 @@ final class LockdepStage {
             pair.search(run, null, SeriesResults.NONE, earlier.hits());
         }
         List<String> reportsOfBase = run.reported().stream()
-                .filter(bug -> bug.known() && bug.finding().failure().crashed())
+                .filter(bug -> bug.isKnown() && bug.finding().failure().crashed())
                 .map(bug -> bug.finding().failure().title())
                 .distinct()
                 .toList();

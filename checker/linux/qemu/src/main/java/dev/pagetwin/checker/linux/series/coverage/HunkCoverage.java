@@ -51,7 +51,7 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
                 .filter(line -> !line.deleted())
                 .map(ChangedLine::number)
                 .toList();
-        return ran.isEmpty() ? Set.of() : series.origins(file, hunk, added);
+        return ran.isEmpty() ? Set.of() : series.patchesThatMade(file, hunk, added);
     }
 
     public int count(Status status) {

@@ -45,11 +45,11 @@ public final class Bisection {
     }
 
     /** Whether a test of this version could narrow the search. */
-    public boolean canUse(int version) {
+    public boolean isWorthTesting(int version) {
         return lastGood < version && version < firstBad && !untestable.contains(version);
     }
 
-    /** Records the test of a version that the search {@link #canUse}. */
+    /** Records the test of a version that the search {@link #isWorthTesting}. */
     public void mark(int version, Mark mark) {
         switch (mark) {
             case GOOD -> lastGood = version;
@@ -70,11 +70,11 @@ public final class Bisection {
      * Returns the version to test next, or empty if no test can narrow the search. It is the usable version nearest to
      * the middle suspect or, without suspects, to the middle of the remaining patches.
      */
-    public OptionalInt next() {
+    public OptionalInt nextVersionToTest() {
         List<Integer> suspects = suspects();
         int middle = suspects.isEmpty() ? (lastGood + firstBad) / 2 : suspects.get((suspects.size() - 1) / 2);
         return IntStream.range(lastGood, firstBad)
-                .filter(this::canUse)
+                .filter(this::isWorthTesting)
                 .boxed()
                 .sorted(Comparator.comparingInt(version -> Math.abs(version - middle)))
                 .mapToInt(Integer::intValue)
@@ -90,7 +90,7 @@ public final class Bisection {
             return culpritAt(firstBad, name(firstBad));
         }
         String range = "one of " + (lastGood + 1) + " to " + firstBad
-                + (next().isEmpty() ? " (the kernels between them could not be built or run)" : " (not bisected)");
+                + (nextVersionToTest().isEmpty() ? " (the kernels between them could not be built or run)" : " (not bisected)");
         List<Integer> suspects = suspects();
         if (suspects.isEmpty()) {
             return culpritAt(firstBad, range);

@@ -12,9 +12,9 @@ import java.util.regex.Pattern;
  *
  * @param text the input for GNU patch; or, if the diff is {@code binary}, the whole original text for git
  * @param paths every path that a header names, without its first component
- * @param strays the lines of the prose that might have been meant as a change
+ * @param possiblyLostChanges the lines of the prose that might have been meant as a change
  */
-record Diff(String text, boolean binary, Set<String> paths, List<String> strays) {
+record Diff(String text, boolean isBinary, Set<String> paths, List<String> possiblyLostChanges) {
     /** A hunk header, a {@code diff --git} line, a pair of file headers, or the hunk header of a context diff. */
     private static final Pattern START = Pattern.compile(
             "(?md)^([ \t]*@@ -\\d|diff --git |--- .*\n\\+\\+\\+ \\S*/|" + ProseChecker.CONTEXT_HUNK + ")");

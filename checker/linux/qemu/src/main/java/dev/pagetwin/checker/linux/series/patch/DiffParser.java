@@ -179,14 +179,14 @@ final class DiffParser {
                 word.matches(QUOTED) ? word.substring(1, word.length() - 1).translateEscapes() : word;
         if (name.contains("/") && !name.equals("/dev/null")) {
             String withoutFirstComponent = name.replaceFirst("^[^/]*/+", "");
-            paths.add(Git.utf8(withoutFirstComponent));
+            paths.add(Git.decodeUtf8(withoutFirstComponent));
         }
     }
 
     /** Reads a hunk, and checks that it has as many old and new lines as its header says. */
     private void readHunk() {
         String expected = "a line of the hunk " + lines.current().strip();
-        Series.Hunk ranges = Versions.hunk(lines.current());
+        Series.Hunk ranges = Versions.parseHunkHeader(lines.current());
         int oldLinesLeft = ranges.oldCount();
         int newLinesLeft = ranges.newCount();
         acceptLine();

@@ -86,12 +86,12 @@ record Git(Path directory, Path scratch) {
     }
 
     /** Decodes a text that has one character for each byte. */
-    static String utf8(String bytes) {
+    static String decodeUtf8(String bytes) {
         return new String(bytes.getBytes(ISO_8859_1), UTF_8);
     }
 
     /** Splits the output of {@code -z}. */
-    static List<String> fields(String output) {
-        return output.isEmpty() ? List.of() : List.of(utf8(output).split("\0"));
+    static List<String> splitAtNuls(String output) {
+        return output.isEmpty() ? List.of() : List.of(decodeUtf8(output).split("\0"));
     }
 }

@@ -48,7 +48,7 @@ final class MailThread {
                 takeSingle(pending.remove(0));
             } else {
                 List<PatchMail> revision = pending.stream()
-                        .filter(mail -> mail.subject().inSeriesOf(first))
+                        .filter(mail -> mail.subject().isInSameRevisionAs(first))
                         .toList();
                 pending.removeAll(revision);
                 takeNumbered(first, revision);
@@ -70,7 +70,7 @@ final class MailThread {
                         revision.stream().anyMatch(mail -> mail.subject().number() == number));
         boolean hasCoverLetter = mails.stream()
                 .map(PatchMail::subject)
-                .anyMatch(other -> other.isCoverLetter() && other.inSeriesOf(first));
+                .anyMatch(other -> other.isCoverLetter() && other.isInSameRevisionAs(first));
         boolean hasNewTotal =
                 chosen.values().stream().noneMatch(mail -> mail.subject().total() == first.total());
         if (hasEveryNumber || hasCoverLetter || hasNewTotal) {
@@ -102,12 +102,12 @@ final class MailThread {
     private Optional<Integer> slotOfSupersededAncestor(PatchMail patch) {
         Optional<PatchMail> nearest = chosen.values().stream()
                 .filter(mail -> supersedes(patch, mail) && patch.hasAncestor(mail))
-                .min(Comparator.comparingInt(patch::distanceFrom));
+                .min(Comparator.comparingInt(patch::repliesFrom));
         return nearest.flatMap(ancestor -> slotOf(ancestor::equals));
     }
 
     private static boolean supersedes(PatchMail patch, PatchMail other) {
-        return patch.subject().revision().follows(other.subject().revision());
+        return patch.subject().revision().supersedes(other.subject().revision());
     }
 
     /** Returns the slot of the first chosen patch that passes a test. */

@@ -63,7 +63,7 @@ public record OrderingChange(String path, String primitive) {
     }
 
     /** The changes in the kernel's C and assembly files, each primitive once for each file. */
-    public static List<OrderingChange> in(List<Series.FileChange> files) {
+    public static List<OrderingChange> findIn(List<Series.FileChange> files) {
         List<OrderingChange> changes = new ArrayList<>();
         for (Series.FileChange file : files) {
             if (SourceFile.isSource(file.path()) && !file.path().startsWith("tools/")) {

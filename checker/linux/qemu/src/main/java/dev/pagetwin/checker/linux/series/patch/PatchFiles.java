@@ -45,7 +45,7 @@ record PatchFiles(Git git, Notes notes) {
             boolean maildir = MAILDIR_SUBDIRECTORIES.stream().map(path::resolve).allMatch(Files::isDirectory);
             return maildir ? List.of(readMaildir(path)) : readDirectory(path);
         }
-        List<PatchMail> mails = mails(path);
+        List<PatchMail> mails = readMails(path);
         // The user has named quilt's list of patches, and not its directory.
         if (path.endsWith(QUILT_SERIES) && mails.stream().noneMatch(PatchMail::hasDiff)) {
             return read(Directories.parent(path));
@@ -76,7 +76,7 @@ record PatchFiles(Git git, Notes notes) {
         }
         List<List<PatchMail>> groups = new ArrayList<>();
         for (Path file : files) {
-            groups.add(mails(file));
+            groups.add(readMails(file));
         }
         return hasQuiltSeries
                 ? groups
@@ -106,7 +106,7 @@ record PatchFiles(Git git, Notes notes) {
     private static List<Path> filesListedIn(Path quilt) throws IOException {
         List<Path> files = new ArrayList<>();
         List<String> lines =
-                Git.utf8(Files.readString(quilt, ISO_8859_1)).lines().toList();
+                Git.decodeUtf8(Files.readString(quilt, ISO_8859_1)).lines().toList();
         for (int i = 0; i < lines.size(); i++) {
             // Strip a comment from # to the end of the line, and then a trailing -p1.
             String name = lines.get(i).replaceFirst("(^|\\s)#.*", "").strip().replaceFirst("\\s+-p1$", "");
@@ -122,13 +122,13 @@ record PatchFiles(Git git, Notes notes) {
         return files;
     }
 
-    private List<PatchMail> mails(Path file) throws IOException {
+    private List<PatchMail> readMails(Path file) throws IOException {
         try (InputStream in = new FileInputStream(file.toFile())) {
-            return mails(Directories.name(file), in);
+            return readMails(Directories.name(file), in);
         }
     }
 
-    List<PatchMail> mails(String name, InputStream in) throws IOException {
+    List<PatchMail> readMails(String name, InputStream in) throws IOException {
         // readAllBytes() seeks, which a pipe refuses.
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         in.transferTo(bytes);

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 final class PatchLines {
     static final int UNKNOWN_LINE_NUMBER = 0;
 
-    /** The lines of the text. Each character stands for one byte, which {@link Git#utf8} decodes for messages. */
+    /** The lines of the text. Each character stands for one byte, which {@link Git#decodeUtf8} decodes for messages. */
     private final List<String> lines;
 
     /** The number of the text's first line in the user's file, or {@link #UNKNOWN_LINE_NUMBER}. */
@@ -76,7 +76,7 @@ final class PatchLines {
     BadInput unexpected(String expected) {
         String where = firstLine == UNKNOWN_LINE_NUMBER ? "" : "line " + (firstLine + position) + ": ";
         String found =
-                position < lines.size() ? "'" + Output.oneLine(Git.utf8(current())) + "'" : "the end of the patch";
+                position < lines.size() ? "'" + Output.oneLine(Git.decodeUtf8(current())) + "'" : "the end of the patch";
         return new BadInput(where + "found " + found + ", expected " + expected);
     }
 }

@@ -84,7 +84,7 @@ record PatchMail(
         // git fails on an unknown charset. That only affects the subject, so try again without converting it (-n).
         String info =
                 decoded.succeeded() ? decoded.out() : git.output(name, mail, "mailinfo", "-k", "-n", "message", "diff");
-        String subject = header(Git.utf8(info), "Subject");
+        String subject = header(Git.decodeUtf8(info), "Subject");
         String message = Files.readString(git.directory().resolve("message"), ISO_8859_1);
         String diff = Files.readString(git.directory().resolve("diff"), ISO_8859_1);
         String patch = patchText(message, diff);
@@ -166,7 +166,7 @@ record PatchMail(
     }
 
     /** Returns 1 if this mail replies to the ancestor, 2 if it replies to a reply to the ancestor, and so on. */
-    int distanceFrom(PatchMail ancestor) {
+    int repliesFrom(PatchMail ancestor) {
         return references.size() - references.lastIndexOf(ancestor.id);
     }
 }

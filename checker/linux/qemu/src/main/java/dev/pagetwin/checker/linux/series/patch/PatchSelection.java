@@ -73,7 +73,7 @@ final class PatchSelection {
         return mail.subject().isCoverLetter()
                 && mails.stream()
                         .map(PatchMail::subject)
-                        .anyMatch(other -> other.number() > 0 && other.inSeriesOf(mail.subject()));
+                        .anyMatch(other -> other.number() > 0 && other.isInSameRevisionAs(mail.subject()));
     }
 
     /**

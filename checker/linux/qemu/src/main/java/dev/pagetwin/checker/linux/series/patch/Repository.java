@@ -33,7 +33,7 @@ final class Repository {
         this.git = git;
         this.name = name;
         Path index = Path.of(
-                Git.utf8(git.output(name, Git.NO_INPUT, "rev-parse", "--absolute-git-dir"))
+                Git.decodeUtf8(git.output(name, Git.NO_INPUT, "rev-parse", "--absolute-git-dir"))
                         .strip(),
                 "index");
         if (Files.exists(index)) {
@@ -42,7 +42,7 @@ final class Repository {
     }
 
     /** Adds the staged and unstaged changes and the new source files as one patch, if there are any. */
-    void uncommitted(Versions versions) throws IOException {
+    void addUncommittedChangesTo(Versions versions) throws IOException {
         boolean hasCommits =
                 git.run(Git.NO_INPUT, "rev-parse", "--verify", "HEAD").succeeded();
         if (!hasCommits) {
@@ -50,18 +50,18 @@ final class Repository {
         }
         Map<String, Overlay.Entry> base = filesThatDiffer("HEAD");
         Path tree = git.directory();
-        for (String path : Git.fields(git.output(name, Git.NO_INPUT, "ls-files", "-z", "--others", "--exclude-standard"))) {
+        for (String path : Git.splitAtNuls(git.output(name, Git.NO_INPUT, "ls-files", "-z", "--others", "--exclude-standard"))) {
             if (isNewSourceFile(tree, path)) {
                 base.putIfAbsent(path, Versions.ABSENT);
             }
         }
         Map<String, Overlay.Entry> disk = new HashMap<>();
         for (String path : base.keySet()) {
-            disk.put(path, Versions.read(tree.resolve(path)));
+            disk.put(path, Versions.readEntry(tree.resolve(path)));
         }
         if (!disk.equals(base)) {
-            versions.base(base);
-            versions.patch(name, disk);
+            versions.setBase(base);
+            versions.addPatch(name, disk);
         }
     }
 
@@ -79,7 +79,7 @@ final class Repository {
      *
      * @throws BadInput if the range is empty or unknown
      */
-    void range(Versions versions) throws IOException {
+    void addCommitsTo(Versions versions) throws IOException {
         List<Commit> commits = commits();
         if (commits.isEmpty()) {
             throw new BadInput(name + ": has no commits; give a range such as HEAD~3..HEAD");
@@ -89,9 +89,9 @@ final class Repository {
         Map<String, Overlay.Entry> base = filesThatDiffer(start);
         // A file that the range adds may be on disk but untracked, which the comparison with the disk does not show.
         base.putAll(filesThatDiffer(start, commits.get(commits.size() - 1).id()));
-        versions.base(base);
+        versions.setBase(base);
         for (Commit commit : commits) {
-            versions.patch(commit.subject(), filesThatDiffer(commit.id(), commit.id() + "^"));
+            versions.addPatch(commit.subject(), filesThatDiffer(commit.id(), commit.id() + "^"));
         }
     }
 
@@ -111,7 +111,7 @@ final class Repository {
                 "--end-of-options",
                 name.replace("...", ".."),
                 "--");
-        return Git.utf8(log)
+        return Git.decodeUtf8(log)
                 .lines()
                 .map(line -> line.split(" ", 2))
                 .map(fields -> new Commit(fields[0], fields[1]))
@@ -124,7 +124,7 @@ final class Repository {
     private Map<String, Overlay.Entry> filesThatDiffer(String... commits) throws IOException {
         String command =
                 "diff --raw -z --no-abbrev --no-renames --ignore-submodules " + String.join(" ", commits) + " --";
-        List<String> fields = Git.fields(git.output(name, Git.NO_INPUT, command.split(" ")));
+        List<String> fields = Git.splitAtNuls(git.output(name, Git.NO_INPUT, command.split(" ")));
         List<Blob> changed = new ArrayList<>();
         for (int i = 0; i < fields.size(); i += 2) {
             // The fields alternate between ":OLD_MODE NEW_MODE OLD_ID NEW_ID STATUS" and the path.

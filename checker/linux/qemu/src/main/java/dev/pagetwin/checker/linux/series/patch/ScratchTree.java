@@ -72,8 +72,8 @@ final class ScratchTree {
         for (Path path : paths) {
             copyFromTreeOnce(path);
         }
-        diff.strays().forEach(line -> notes.add(Notes.Kind.IGNORED, line));
-        List<String> failures = diff.binary() ? gitApply(diff) : GnuPatch.apply(diff, copy, scratch, notes);
+        diff.possiblyLostChanges().forEach(line -> notes.add(Notes.Kind.IGNORED, line));
+        List<String> failures = diff.isBinary() ? gitApply(diff) : GnuPatch.apply(diff, copy, scratch, notes);
         if (!failures.isEmpty()) {
             throw new BadInput(failures);
         }
@@ -111,7 +111,7 @@ final class ScratchTree {
      * the patched copy.
      */
     private void copyFromTreeOnce(Path path) throws IOException {
-        if (namedPaths.add(path) && Versions.read(userTree.resolve(path)).kind() != Overlay.Kind.DELETED) {
+        if (namedPaths.add(path) && Versions.readEntry(userTree.resolve(path)).kind() != Overlay.Kind.DELETED) {
             Files.createDirectories(Directories.parent(copy.resolve(path)));
             Files.copy(userTree.resolve(path), copy.resolve(path), LinkOption.NOFOLLOW_LINKS);
         }
@@ -135,7 +135,7 @@ final class ScratchTree {
         }
         Map<String, Overlay.Entry> files = new HashMap<>();
         for (Path path : paths) {
-            files.put(path.toString(), present.contains(path) ? Versions.read(copy.resolve(path)) : Versions.ABSENT);
+            files.put(path.toString(), present.contains(path) ? Versions.readEntry(copy.resolve(path)) : Versions.ABSENT);
         }
         return files;
     }

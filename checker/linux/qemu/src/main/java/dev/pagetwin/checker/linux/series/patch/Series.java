@@ -77,7 +77,7 @@ public record Series(
      *
      * @param lineNumbers lines of the patched file, counted from 1; those outside the hunk are ignored
      */
-    public Set<Integer> origins(FileChange file, Hunk hunk, List<Integer> lineNumbers) {
+    public Set<Integer> patchesThatMade(FileChange file, Hunk hunk, List<Integer> lineNumbers) {
         // The file's lines in the base, and after each patch.
         List<List<String>> versions = IntStream.rangeClosed(0, patches.size())
                 .mapToObj(applied -> linesAfterPatches(file, applied))

@@ -68,20 +68,20 @@ public final class SeriesReader {
         String name = describe(source);
         if (source == null) {
             if (isCheckout()) {
-                new Repository(new Git(tree, git.scratch()), name).uncommitted(versions);
+                new Repository(new Git(tree, git.scratch()), name).addUncommittedChangesTo(versions);
             }
         } else if (source.equals("-")) {
-            chooseAndApply(name, List.of(new PatchFiles(git, notes).mails(name, stdin)));
+            chooseAndApply(name, List.of(new PatchFiles(git, notes).readMails(name, stdin)));
         } else if (!source.isEmpty() && Files.isReadable(Path.of(source))) {
             chooseAndApply(name, new PatchFiles(git, notes).read(Path.of(source)));
         } else if (!source.matches(GIT_RANGE)) {
             throw new BadInput(source + ": no readable file; give a diff, an mbox, a directory, - or a git range");
         } else if (isCheckout()) {
-            new Repository(new Git(tree, git.scratch()), name).range(versions);
+            new Repository(new Git(tree, git.scratch()), name).addCommitsTo(versions);
         } else {
             throw new BadInput(source + ": a git range needs a checkout, and " + tree + " has no .git");
         }
-        return versions.series(name, notes.lines(), git);
+        return versions.toSeries(name, notes.lines(), git);
     }
 
     private static String describe(@Nullable String source) {
@@ -114,7 +114,7 @@ public final class SeriesReader {
 
     private static boolean isCoverLetterOf(List<PatchMail> series, PatchMail mail) {
         return mail.subject().isCoverLetter()
-                && series.stream().anyMatch(patch -> patch.subject().inSeriesOf(mail.subject()));
+                && series.stream().anyMatch(patch -> patch.subject().isInSameRevisionAs(mail.subject()));
     }
 
     private void applyInOrder(String name, List<PatchMail> series) throws IOException {
@@ -125,7 +125,7 @@ public final class SeriesReader {
             try {
                 PatchMail mail = series.get(i);
                 Diff diff = Diff.parse(mail.diff(), mail.diffLine());
-                versions.patch(title, copy.apply(diff));
+                versions.addPatch(title, copy.apply(diff));
             } catch (BadInput e) {
                 // Add the notes to the error. They often show the cause, such as another base commit or a patch that
                 // was left out.

@@ -22,7 +22,7 @@ record SubjectLine(String text, String title, Revision revision, int number, int
     /** The tags that tell one revision of a series from another. */
     record Revision(boolean rfc, int version, boolean resend) {
         /** Returns whether this revision supersedes another. Versions start again when an RFC becomes a patch. */
-        boolean follows(Revision earlier) {
+        boolean supersedes(Revision earlier) {
             return version > earlier.version || (earlier.rfc && !rfc);
         }
     }
@@ -58,7 +58,7 @@ record SubjectLine(String text, String title, Revision revision, int number, int
     }
 
     /** Whether two subjects belong to the same revision of a numbered series. */
-    boolean inSeriesOf(SubjectLine other) {
+    boolean isInSameRevisionAs(SubjectLine other) {
         return total > 0 && total == other.total && revision.equals(other.revision);
     }
 }

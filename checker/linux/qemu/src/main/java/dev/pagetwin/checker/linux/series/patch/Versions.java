@@ -37,7 +37,7 @@ final class Versions {
     }
 
     /** Reads a file or a symbolic link without following it. Returns {@link #ABSENT} for anything else. */
-    static Overlay.Entry read(Path file) throws IOException {
+    static Overlay.Entry readEntry(Path file) throws IOException {
         if (Files.isSymbolicLink(file)) {
             return new Overlay.Entry(
                     Overlay.Kind.SYMLINK, Files.readSymbolicLink(file).toString());
@@ -51,12 +51,12 @@ final class Versions {
     }
 
     /** Sets the files of the base, before the first patch. Without this call the base is the user's tree. */
-    void base(Map<String, Overlay.Entry> files) throws IOException {
+    void setBase(Map<String, Overlay.Entry> files) throws IOException {
         base = update(files);
     }
 
     /** Adds a patch, given the new contents of the files that it touches. */
-    void patch(String subject, Map<String, Overlay.Entry> files) throws IOException {
+    void addPatch(String subject, Map<String, Overlay.Entry> files) throws IOException {
         touched.addAll(files.keySet());
         patches.add(new Series.Patch(subject, update(files)));
     }
@@ -64,7 +64,7 @@ final class Versions {
     /** Applies new file contents to the current version, and returns how that differs from the user's tree. */
     private Overlay update(Map<String, Overlay.Entry> files) throws IOException {
         for (var file : files.entrySet()) {
-            if (file.getValue().equals(read(tree.resolve(file.getKey())))) {
+            if (file.getValue().equals(readEntry(tree.resolve(file.getKey())))) {
                 current.remove(file.getKey());
             } else {
                 current.put(file.getKey(), file.getValue());
@@ -74,10 +74,10 @@ final class Versions {
     }
 
     /** Returns the finished series, with the hunks between the base and the last version. */
-    Series series(String description, List<String> notes, Git git) throws IOException {
+    Series toSeries(String description, List<String> notes, Git git) throws IOException {
         List<Series.FileChange> changes = new ArrayList<>();
         for (String path : touched) {
-            Overlay.Entry disk = read(tree.resolve(path));
+            Overlay.Entry disk = readEntry(tree.resolve(path));
             String before = base.files().getOrDefault(path, disk).text();
             String after = current.getOrDefault(path, disk).text();
             if (!before.equals(after)) {
@@ -108,12 +108,12 @@ final class Versions {
         }
         return Stream.of(diff.out().split("\n"))
                 .filter(line -> line.startsWith("@@ -"))
-                .map(Versions::hunk)
+                .map(Versions::parseHunkHeader)
                 .toList();
     }
 
     /** Parses a well-formed hunk header, such as {@code @@ -12,3 +12,4 @@}. */
-    static Series.Hunk hunk(String header) {
+    static Series.Hunk parseHunkHeader(String header) {
         String[] words = header.split(" ");
         return new Series.Hunk(startOf(words[1]), countOf(words[1]), startOf(words[2]), countOf(words[2]));
     }

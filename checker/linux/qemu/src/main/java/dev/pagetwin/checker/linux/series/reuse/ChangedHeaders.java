@@ -22,7 +22,7 @@ public final class ChangedHeaders {
     private static final Pattern HIDDEN_PRAGMA = Pattern.compile("GCC\\s+(poison|system_header)|(push|pop)_macro");
 
     private final Set<String> withHiddenPragma = new HashSet<>();
-    /** The result of {@link #guard} for each changed header. */
+    /** The result of {@link #includeGuard} for each changed header. */
     private final Map<String, String> guards = new HashMap<>();
     /** The cached results of {@link #treePath}. */
     private final Map<String, String> treePaths = new HashMap<>();
@@ -71,7 +71,7 @@ public final class ChangedHeaders {
     }
 
     /** Returns a header's include guard, or an empty string unless both versions have the same one. */
-    String guard(String path) {
+    String includeGuard(String path) {
         return guards.getOrDefault(path, "");
     }
 

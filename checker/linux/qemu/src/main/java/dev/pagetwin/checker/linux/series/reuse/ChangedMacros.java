@@ -74,7 +74,7 @@ public final class ChangedMacros {
             } else if (line.startsWith("# ")) {
                 String path = headers.treePath(Preprocessed.markedFile(line));
                 if (headers.contains(path)) {
-                    guards.add(headers.guard(path));
+                    guards.add(headers.includeGuard(path));
                 }
             }
         }

@@ -93,7 +93,7 @@ final class DebugEntries {
         entries.position(HEADER_BYTES);
         while (entries.hasRemaining()) {
             int entry = entries.position();
-            int code = Leb128.unsigned(entries);
+            int code = Leb128.readUnsigned(entries);
             // Code 0 ends a list of children. It has no abbreviation, and so no attributes.
             renumberEntry(entry, attributesByCode.getOrDefault(code, List.of()));
         }
@@ -102,9 +102,9 @@ final class DebugEntries {
     /** Reads all abbreviations, and returns the attributes of each by its code. */
     private Map<Integer, List<Attribute>> readAbbreviations() {
         Map<Integer, List<Attribute>> attributesByCode = new HashMap<>();
-        for (int code = Leb128.unsigned(abbreviations); code != END_OF_LIST; code = Leb128.unsigned(abbreviations)) {
+        for (int code = Leb128.readUnsigned(abbreviations); code != END_OF_LIST; code = Leb128.readUnsigned(abbreviations)) {
             // Skip the tag, and the byte that says whether the entry has children.
-            Leb128.unsigned(abbreviations);
+            Leb128.readUnsigned(abbreviations);
             abbreviations.get();
             List<Attribute> attributes = new ArrayList<>();
             for (Attribute next = readAttribute(); next.name != END_OF_LIST; next = readAttribute()) {
@@ -116,10 +116,10 @@ final class DebugEntries {
     }
 
     private Attribute readAttribute() {
-        int name = Leb128.unsigned(abbreviations);
-        int form = Leb128.unsigned(abbreviations);
+        int name = Leb128.readUnsigned(abbreviations);
+        int form = Leb128.readUnsigned(abbreviations);
         int offset = abbreviations.position();
-        return new Attribute(name, form, offset, form == FORM_IMPLICIT_CONST ? Leb128.signed(abbreviations) : 0);
+        return new Attribute(name, form, offset, form == FORM_IMPLICIT_CONST ? Leb128.readSigned(abbreviations) : 0);
     }
 
     /**
@@ -136,7 +136,7 @@ final class DebugEntries {
                 // definition inherits the file of that declaration.
                 case AT_SPECIFICATION -> file = fileByEntry.getOrDefault(value, NO_FILE);
                 case AT_DECL_FILE, AT_CALL_FILE -> file = value;
-                case AT_DECL_LINE, AT_CALL_LINE -> writeLine(attribute, offset, moved.newLine(files.get(file), value));
+                case AT_DECL_LINE, AT_CALL_LINE -> writeLine(attribute, offset, moved.newLineNumber(files.get(file), value));
                 default -> {}
             }
         }
@@ -155,11 +155,11 @@ final class DebugEntries {
             // A char serves as an unsigned 16-bit number.
             case FORM_DATA2 -> entries.getChar();
             case FORM_DATA4, FORM_REF4, FORM_STRP, FORM_LINE_STRP, FORM_SEC_OFFSET -> entries.getInt();
-            case FORM_SDATA -> Leb128.signed(entries);
-            case FORM_UDATA -> Leb128.unsigned(entries);
+            case FORM_SDATA -> Leb128.readSigned(entries);
+            case FORM_UDATA -> Leb128.readUnsigned(entries);
             case FORM_ADDR, FORM_DATA8 -> skip(Long.BYTES);
             // An expression has its length in front.
-            case FORM_EXPRLOC -> skip(Leb128.unsigned(entries));
+            case FORM_EXPRLOC -> skip(Leb128.readUnsigned(entries));
             case FORM_STRING -> skip(lengthOfStringWithNul());
             default -> throw new MustCompile("the debug information has the unknown form " + attribute.form);
         };

@@ -9,10 +9,10 @@ import java.util.List;
  * @param text the declaration's tokens, separated by spaces
  * @param layout where its source lines begin in the text, with numbers relative to the first line; only compared
  * @param headLength the length of the text up to its body, or of the whole text if it has none
- * @param name the name of an inline function, a prototype or an extern variable, which has no effect unless other code
+ * @param nameIfRemovable the name of an inline function, a prototype or an extern variable, which has no effect unless other code
  *     names it; empty for any other declaration
- * @param mentions all identifiers in it
- * @param tags the tags that it defines with a body
+ * @param mentionedNames all identifiers in it
+ * @param definedTags the tags that it defines with a body
  * @param declaredTags the tags that it names outside all brackets
  * @param isType whether it defines a type and no code or initial value; an object has no line numbers of a type
  * @param usesCounter whether a value of {@code __COUNTER__} may reach its code or data
@@ -21,9 +21,9 @@ record Declaration(
         String text,
         String layout,
         int headLength,
-        String name,
-        List<String> mentions,
-        List<String> tags,
+        String nameIfRemovable,
+        List<String> mentionedNames,
+        List<String> definedTags,
         List<String> declaredTags,
         boolean isType,
         boolean usesCounter,
@@ -33,7 +33,7 @@ record Declaration(
 
     /** Whether the declaration may affect the object even if no other code names it. */
     boolean isAlwaysLive() {
-        return name.isEmpty();
+        return nameIfRemovable.isEmpty();
     }
 
     /** Returns whether two declarations differ at most in the line at which they start. */

@@ -66,7 +66,7 @@ final class ElfObject {
         return new String(file.array(), start, end - start, StandardCharsets.ISO_8859_1);
     }
 
-    boolean has(String section) {
+    boolean hasSection(String section) {
         return names.contains(section);
     }
 
@@ -114,7 +114,7 @@ final class ElfObject {
      *
      * @param newOffset maps an offset in the old contents to the new contents
      */
-    byte[] replacing(String section, byte[] contents, IntUnaryOperator newOffset) throws MustCompile {
+    byte[] withSectionReplaced(String section, byte[] contents, IntUnaryOperator newOffset) throws MustCompile {
         ByteBuffer relocations = section(".rela" + section);
         for (int entry = 0; entry < relocations.limit(); entry += RELOCATION_BYTES) {
             relocations.putLong(entry + R_OFFSET, newOffset.applyAsInt(relocations.getInt(entry + R_OFFSET)));

@@ -56,7 +56,7 @@ public final class Fingerprints {
     /** Records a declaration's fingerprint, and what it adds to the scope. */
     private void declare(Declaration declaration) {
         long fingerprint = declaration.text().hashCode();
-        for (String name : declaration.mentions()) {
+        for (String name : declaration.mentionedNames()) {
             long declared = hashOfDeclaration(name);
             fingerprint += declared * name.hashCode();
             // Definitions of types and variables are not parsed, so it is not known which names they declare. A name is
@@ -73,10 +73,10 @@ public final class Fingerprints {
                 addToScope(tag, "declared");
             }
         }
-        declaration.tags().forEach(tag -> addToScope(tag, "complete"));
+        declaration.definedTags().forEach(tag -> addToScope(tag, "complete"));
         // Users of a function depend on its signature, and not on its body.
         if (!declaration.isAlwaysLive()) {
-            addToScope(declaration.name(), declaration.text().substring(0, declaration.headLength()));
+            addToScope(declaration.nameIfRemovable(), declaration.text().substring(0, declaration.headLength()));
         }
     }
 

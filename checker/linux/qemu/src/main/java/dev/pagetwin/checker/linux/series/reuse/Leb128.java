@@ -7,38 +7,38 @@ import java.nio.ByteBuffer;
  * lowest first, and its top bit says that another byte follows.
  */
 final class Leb128 {
-    private static final int BITS = 7;
-    private static final int VALUE = 0x7f;
-    private static final int MORE = 0x80;
+    private static final int BITS_PER_BYTE = 7;
+    private static final int VALUE_MASK = 0x7f;
+    private static final int CONTINUATION_BIT = 0x80;
 
     private Leb128() {}
 
-    static int unsigned(ByteBuffer in) {
+    static int readUnsigned(ByteBuffer in) {
         int value = 0;
-        for (int shift = 0; ; shift += BITS) {
+        for (int shift = 0; ; shift += BITS_PER_BYTE) {
             int next = in.get();
-            value |= (next & VALUE) << shift;
-            if ((next & MORE) == 0) {
+            value |= (next & VALUE_MASK) << shift;
+            if ((next & CONTINUATION_BIT) == 0) {
                 return value;
             }
         }
     }
 
-    static int signed(ByteBuffer in) {
+    static int readSigned(ByteBuffer in) {
         int start = in.position();
-        int value = unsigned(in);
-        int unusedBits = Math.max(0, Integer.SIZE - BITS * (in.position() - start));
+        int value = readUnsigned(in);
+        int unusedBits = Math.max(0, Integer.SIZE - BITS_PER_BYTE * (in.position() - start));
         // Extend the sign from the highest bit that was read.
         return (value << unusedBits) >> unusedBits;
     }
 
     static byte[] encodeSigned(int value) {
         int bitsWithSign = Integer.SIZE + 1 - Integer.numberOfLeadingZeros(value < 0 ? ~value : value);
-        byte[] bytes = new byte[(bitsWithSign + BITS - 1) / BITS];
+        byte[] bytes = new byte[(bitsWithSign + BITS_PER_BYTE - 1) / BITS_PER_BYTE];
         for (int i = 0; i < bytes.length; i++) {
-            int sevenBits = (value >> (BITS * i)) & VALUE;
+            int sevenBits = (value >> (BITS_PER_BYTE * i)) & VALUE_MASK;
             boolean isLast = i + 1 == bytes.length;
-            bytes[i] = (byte) (isLast ? sevenBits : sevenBits | MORE);
+            bytes[i] = (byte) (isLast ? sevenBits : sevenBits | CONTINUATION_BIT);
         }
         return bytes;
     }

@@ -100,7 +100,7 @@ final class LineProgram {
         }
         for (int left = readTableSize(FILE_FORMAT); left > 0; left--) {
             String name = readPath(pathByReferenceOffset);
-            String directory = directories.get(Leb128.unsigned(in));
+            String directory = directories.get(Leb128.readUnsigned(in));
             files.add(name.startsWith("/") ? name : directory + "/" + name);
         }
     }
@@ -117,7 +117,7 @@ final class LineProgram {
                 throw new MustCompile("the line table has unknown columns");
             }
         }
-        return Leb128.unsigned(in);
+        return Leb128.readUnsigned(in);
     }
 
     /** Reads a reference to a path. In an object that is not linked yet, its relocation says which string it means. */
@@ -152,7 +152,7 @@ final class LineProgram {
         ByteBuffer program = ByteBuffer.wrap(out.toByteArray()).order(in.order());
         // Update the unit's length.
         program.putInt(0, out.size() - Integer.BYTES);
-        return object.replacing(SECTION, program.array(), offset -> newOffsets[offset]);
+        return object.withSectionReplaced(SECTION, program.array(), offset -> newOffsets[offset]);
     }
 
     /** Copies the old bytes from {@code start} up to the next byte to read, and records their new offsets. */
@@ -165,7 +165,7 @@ final class LineProgram {
 
     /** Inserts an {@code ADVANCE_LINE} if the current row's line has moved by another distance than the last row's. */
     private void adjustShift(MovedLines moved, ByteArrayOutputStream out) throws MustCompile {
-        int wantedShift = moved.newLine(files.get(file), line) - line;
+        int wantedShift = moved.newLineNumber(files.get(file), line) - line;
         if (wantedShift != shift) {
             out.write(ADVANCE_LINE);
             out.writeBytes(Leb128.encodeSigned(wantedShift - shift));
@@ -185,7 +185,7 @@ final class LineProgram {
         }
         switch (opcode) {
             case EXTENDED -> {
-                int length = Leb128.unsigned(in);
+                int length = Leb128.readUnsigned(in);
                 // The end of a sequence resets the registers, in the old and the new program alike.
                 if (in.get(in.position()) == END_SEQUENCE) {
                     file = 1;
@@ -194,14 +194,14 @@ final class LineProgram {
                 }
                 in.position(in.position() + length);
             }
-            case ADVANCE_LINE -> line += Leb128.signed(in);
-            case SET_FILE -> file = Leb128.unsigned(in);
+            case ADVANCE_LINE -> line += Leb128.readSigned(in);
+            case SET_FILE -> file = Leb128.readUnsigned(in);
             // Skip the operand, which has 16 bits.
             case FIXED_ADVANCE_PC -> in.getChar();
             default -> {
                 // Skip the operands, whose number is in the header.
                 for (int operands = in.get(OPCODE_BASE_OFFSET + opcode); operands > 0; operands--) {
-                    Leb128.unsigned(in);
+                    Leb128.readUnsigned(in);
                 }
             }
         }

@@ -46,7 +46,7 @@ public final class MovedLines {
     }
 
     /** Returns the new number of a line. The file is named as in the object. */
-    int newLine(String file, int line) throws MustCompile {
+    int newLineNumber(String file, int line) throws MustCompile {
         String path = headers.treePath(file);
         if (!headers.contains(path)) {
             return line;
@@ -69,11 +69,11 @@ public final class MovedLines {
         }
         try {
             ElfObject object = new ElfObject(contents);
-            if (object.has("__bug_table")) {
+            if (object.hasSection("__bug_table")) {
                 renumberBugs(object);
             }
             LineProgram program = LineProgram.read(object);
-            if (object.has(".debug_info")) {
+            if (object.hasSection(".debug_info")) {
                 new DebugEntries(object, program.files(), this).renumber();
             }
             return program.renumber(this);
@@ -87,7 +87,7 @@ public final class MovedLines {
         for (Map.Entry<Integer, String> file :
                 object.stringReferences("__bug_table").entrySet()) {
             int offset = file.getKey() + BUG_LINE_OFFSET;
-            table.putChar(offset, (char) newLine(file.getValue(), table.getChar(offset)));
+            table.putChar(offset, (char) newLineNumber(file.getValue(), table.getChar(offset)));
         }
     }
 }

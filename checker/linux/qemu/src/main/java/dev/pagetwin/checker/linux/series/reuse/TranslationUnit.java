@@ -53,11 +53,11 @@ public final class TranslationUnit {
         for (Declaration declaration : code.declarations()) {
             int index = unit.declarations.size();
             unit.declarations.add(declaration);
-            if (declaration.isAlwaysLive() || unit.isLive(declaration.name())) {
+            if (declaration.isAlwaysLive() || unit.isLive(declaration.nameIfRemovable())) {
                 roots.add(index);
             } else {
                 unit.indexesByName
-                        .computeIfAbsent(declaration.name(), name -> new ArrayList<>())
+                        .computeIfAbsent(declaration.nameIfRemovable(), name -> new ArrayList<>())
                         .add(index);
             }
         }
@@ -75,7 +75,7 @@ public final class TranslationUnit {
         while (!pending.isEmpty()) {
             int index = pending.remove();
             live.set(index);
-            for (String name : declarations.get(index).mentions()) {
+            for (String name : declarations.get(index).mentionedNames()) {
                 if (!isLive(name)) {
                     liveNames.add(name);
                     for (TranslationUnit part = this; part != null; part = part.prefix) {

@@ -51,7 +51,7 @@ public final class CReproducer {
         Failure failure = cex.finding().failure();
         Violation.Mismatch wrongValue = failure.mismatch();
         List<ReproducerCheck> checks =
-                wrongValue == null ? List.of() : List.of(ReproducerCheck.recorded(program, failure.call(), wrongValue));
+                wrongValue == null ? List.of() : List.of(ReproducerCheck.ofRecordedFailure(program, failure.call(), wrongValue));
         List<String> leakCounters = failure.source() == Failure.Source.LEAK ? List.of(failure.subject()) : List.of();
         ReproducerTables tables = new ReproducerTables(
                 failure.title(),
@@ -71,7 +71,7 @@ public final class CReproducer {
                             + " changes that, the value may be legal: pagetwin linux replay judges the whole run.");
         }
         if (failure.sensitive()) {
-            notes.add(KernelCexText.SENSITIVE);
+            notes.add(KernelCexText.SECURITY_ADVICE);
         }
         return source(tables, notes);
     }

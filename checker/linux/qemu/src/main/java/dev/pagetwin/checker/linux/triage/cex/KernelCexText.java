@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  */
 public final class KernelCexText {
     /** The advice for a failure that is {@link Failure#sensitive()}. */
-    public static final String SENSITIVE =
+    public static final String SECURITY_ADVICE =
             "If a released kernel fails like this, it may be a security bug. Do not publish the"
                     + " program; see Documentation/process/security-bugs.rst.";
 
@@ -139,7 +139,7 @@ public final class KernelCexText {
     /** The warning not to publish, if the failure may be a security bug. */
     private static List<String> securityAdvice(Failure failure) {
         return failure.sensitive()
-                ? Stream.concat(Stream.of(""), wrap("", SENSITIVE).stream()).toList()
+                ? Stream.concat(Stream.of(""), wrap("", SECURITY_ADVICE).stream()).toList()
                 : List.of();
     }
 
@@ -162,11 +162,11 @@ public final class KernelCexText {
     }
 
     public static String title(KernelCex cex) {
-        return kernel(cex) + ": " + cex.finding().failure().title();
+        return kernelName(cex) + ": " + cex.finding().failure().title();
     }
 
     /** Names the kernel, such as {@code Linux 6.12.1, 4K pages}. */
-    public static String kernel(KernelCex cex) {
+    public static String kernelName(KernelCex cex) {
         return "Linux " + cex.kernel() + ", " + cex.pageSize() / 1024 + "K pages";
     }
 
@@ -174,13 +174,13 @@ public final class KernelCexText {
      * Formats a value that a call has seen, or should have seen, such as {@code tag 3} or {@code fault SIGBUS}. The
      * mismatch tells which kind of value it is.
      */
-    public static String value(Violation.Mismatch mismatch, long value) {
-        ReproducerCheck.Seen field = ReproducerCheck.field(mismatch);
+    public static String formatValue(Violation.Mismatch mismatch, long value) {
+        ReproducerCheck.ObservedField field = ReproducerCheck.field(mismatch);
         // TORN stands for bytes that match no value that a program can store.
-        if (field == ReproducerCheck.Seen.DATA && value == Content.TORN) {
+        if (field == ReproducerCheck.ObservedField.DATA && value == Content.TORN) {
             return "mixed bytes";
         }
-        String name = field == ReproducerCheck.Seen.RESULT ? Errno.text(value) : ReproducerCheck.name(field, value, "");
+        String name = field == ReproducerCheck.ObservedField.RESULT ? Errno.text(value) : ReproducerCheck.name(field, value, "");
         return Output.lower(field) + " " + name;
     }
 

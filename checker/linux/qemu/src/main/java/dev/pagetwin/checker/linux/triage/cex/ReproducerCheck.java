@@ -17,7 +17,7 @@ import java.util.stream.LongStream;
  * @param field which part of the observation is checked
  * @param rule whether that must be one of the {@code values}, or none of them
  */
-record ReproducerCheck(int call, Seen field, Span pages, Span granules, Rule rule, List<Long> values) {
+record ReproducerCheck(int call, ObservedField field, Span pages, Span granules, Rule rule, List<Long> values) {
     /** A range of pages or granules, with both ends included. */
     record Span(int first, int last) {
         static Span of(int index) {
@@ -25,7 +25,7 @@ record ReproducerCheck(int call, Seen field, Span pages, Span granules, Rule rul
         }
     }
 
-    enum Seen {
+    enum ObservedField {
         DATA,
         TAG,
         FAULT,
@@ -42,12 +42,12 @@ record ReproducerCheck(int call, Seen field, Span pages, Span granules, Rule rul
      * for data and tags, and only if the program has no race. In other cases, the check just rejects the value that was
      * found.
      */
-    static ReproducerCheck recorded(Program program, int index, Violation.Mismatch value) {
-        Seen field = field(value);
+    static ReproducerCheck ofRecordedFailure(Program program, int index, Violation.Mismatch value) {
+        ObservedField field = field(value);
         Call call = program.calls().get(index - 1);
         Span page = Span.of(value.page());
         Span granule = Span.of(value.granule());
-        boolean knowsAllAllowedValues = (field == Seen.DATA || field == Seen.TAG) && !program.uses(Arg.RACE);
+        boolean knowsAllAllowedValues = (field == ObservedField.DATA || field == ObservedField.TAG) && !program.uses(Arg.RACE);
         if (knowsAllAllowedValues) {
             return new ReproducerCheck(index, field, page, granule, Rule.ONE_OF, value.allowed());
         }
@@ -59,25 +59,25 @@ record ReproducerCheck(int call, Seen field, Span pages, Span granules, Rule rul
         return new ReproducerCheck(index, field, page, granule, Rule.NONE_OF, failing);
     }
 
-    static Seen field(Violation.Mismatch value) {
+    static ObservedField field(Violation.Mismatch value) {
         return switch (value.kind()) {
-            case LOST_DATA, WRONG_DATA -> Seen.DATA;
-            case LOST_TAGS, WRONG_TAGS -> Seen.TAG;
-            case WRONG_FAULT -> Seen.FAULT;
-            case WRONG_RESULT, WRONG_VMLCK -> Seen.RESULT;
+            case LOST_DATA, WRONG_DATA -> ObservedField.DATA;
+            case LOST_TAGS, WRONG_TAGS -> ObservedField.TAG;
+            case WRONG_FAULT -> ObservedField.FAULT;
+            case WRONG_RESULT, WRONG_VMLCK -> ObservedField.RESULT;
         };
     }
 
     /** The name of a fault, or the number. */
-    static String name(Seen field, long value, String faultPrefix) {
+    static String name(ObservedField field, long value, String faultPrefix) {
         Observation.Fault[] faults = Observation.Fault.values();
-        return field == Seen.FAULT && value >= 0 && value < faults.length
+        return field == ObservedField.FAULT && value >= 0 && value < faults.length
                 ? faultPrefix + faults[(int) value]
                 : Long.toString(value);
     }
 
     /** Returns this check as a C initialiser. */
-    String row() {
+    String toC() {
         String bounds = pages.first + ", " + pages.last + ", " + granules.first + ", " + granules.last;
         String names =
                 values.stream().map(value -> name(field, value, "FAULT_")).collect(Collectors.joining(", "));

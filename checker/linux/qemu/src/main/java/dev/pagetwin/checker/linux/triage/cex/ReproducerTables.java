@@ -86,7 +86,7 @@ record ReproducerTables(
                         settingRows(),
                         programRows(),
                         mustSucceedRows(),
-                        checks.stream().map(ReproducerCheck::row).collect(Collectors.joining()),
+                        checks.stream().map(ReproducerCheck::toC).collect(Collectors.joining()),
                         leakCounters.stream().map(this::leakCounterRow).collect(Collectors.joining()),
                         String.join("\n\t", ReproducerComment.wrap(errnoNames())));
     }

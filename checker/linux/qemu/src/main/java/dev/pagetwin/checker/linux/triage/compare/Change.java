@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param program the calls of the example, without the final calls that only read the observables
  * @param counterexample the example with the observing calls, for a replay
  * @param transitions all transitions of the group
- * @param others the names of the further observables that differ in the example
+ * @param otherObservableNames the names of the further observables that differ in the example
  */
 public record Change(
         Difference difference,
@@ -37,7 +37,7 @@ public record Change(
         Program program,
         Finding counterexample,
         List<Transition> transitions,
-        SortedSet<String> others) {
+        SortedSet<String> otherObservableNames) {
 
     /**
      * Creates the change of one observable.
@@ -51,7 +51,7 @@ public record Change(
             Transition example,
             List<Difference> differences,
             List<Transition> members) {
-        Difference shown = find(differences, observable).orElseThrow();
+        Difference shown = findDifference(differences, observable).orElseThrow();
         Finding counterexample = counterexample(
                 Visit.comparisonProgram(example.space(kernel)),
                 example.program().calls().size(),
@@ -106,19 +106,19 @@ public record Change(
     }
 
     /** The names of all observables that differ in the example. */
-    SortedSet<String> names() {
-        SortedSet<String> names = new TreeSet<>(others);
+    SortedSet<String> observableNames() {
+        SortedSet<String> names = new TreeSet<>(otherObservableNames);
         names.add(difference.observable().name());
         return names;
     }
 
     /** Identifies the change across runs. */
     public String signature() {
-        return "behaviour change: " + String.join(", ", names());
+        return "behaviour change: " + String.join(", ", observableNames());
     }
 
     /** The first difference in an observable of this name. */
-    static Optional<Difference> find(List<Difference> differences, String observable) {
+    static Optional<Difference> findDifference(List<Difference> differences, String observable) {
         return differences.stream()
                 .filter(difference -> difference.observable().name().equals(observable))
                 .findFirst();

@@ -125,7 +125,7 @@ final class ChangeGrouping {
             // Only counters or the like differ, and a counter may differ in every transition. Keep each transition that
             // also differs in its pages, so that this difference is reported as a separate change.
             ungrouped.removeIf(transition -> differsIn(transition, observable) && !concernsPages(transition));
-            reportedObservables.addAll(change.names());
+            reportedObservables.addAll(change.observableNames());
         }
         return change;
     }
@@ -135,7 +135,7 @@ final class ChangeGrouping {
         if (confirmed.containsKey(transition)) {
             return;
         }
-        List<Difference> real = comparer.confirm(transition);
+        List<Difference> real = comparer.confirmedDifferences(transition);
         confirmed.put(transition, real);
         if (real.size() < transition.differences().size() && !comparer.stop().shouldStop()) {
             noisyTransitions++;
@@ -151,7 +151,7 @@ final class ChangeGrouping {
     }
 
     private boolean differsIn(Transition transition, String observable) {
-        return Change.find(remainingDifferences(transition), observable).isPresent();
+        return Change.findDifference(remainingDifferences(transition), observable).isPresent();
     }
 
     /** Whether a transition differs in a result, in data or in the state of a page. */

@@ -54,7 +54,7 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
             }
             for (JobResult.TestedTransition tested :
                     compare(new State(start, from.moves()), simplest.move()).transitions()) {
-                if (Change.find(tested.transition().differences(), observable).isPresent()) {
+                if (Change.findDifference(tested.transition().differences(), observable).isPresent()) {
                     simplest = tested.transition();
                 }
             }
@@ -63,7 +63,7 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
     }
 
     /** The differences of a transition that are no noise. */
-    List<Difference> confirm(Transition transition) {
+    List<Difference> confirmedDifferences(Transition transition) {
         Reruns reruns = new Reruns(this, transition, Visit.comparisonProgram(transition.space(features())));
         return transition.differences().stream().filter(reruns::confirms).toList();
     }

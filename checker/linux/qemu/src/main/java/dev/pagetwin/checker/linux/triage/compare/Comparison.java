@@ -19,10 +19,10 @@ import java.util.Set;
  * in many transitions, each one call in one state. {@link #of} drops the differences that depend only on timing or page
  * frames, and groups the rest.
  *
- * @param timed in how many transitions something differed only because of timing or page frames
+ * @param noisyTransitions in how many transitions something differed only because of timing or page frames
  * @param failures the failures that showed while the differences were confirmed
  */
-public record Comparison(List<Change> changes, int timed, List<JobResult.Failed> failures) {
+public record Comparison(List<Change> changes, int noisyTransitions, List<JobResult.Failed> failures) {
     /** The most transitions that are compared in full after the search. */
     private static final int LATE_COMPARISONS = 32;
 

@@ -65,7 +65,7 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
     private void run(VmConfig listening, List<Program> programs, int call, Runnable ready) {
         AtomicBoolean stopped = new AtomicBoolean();
         // The QEMU plugin stops the guest when the call enters ENTRY, and then runs this callback.
-        Hooks hooks = new Hooks(recorder.points(Map.of(ENTRY, Hooks.Kind.STOP)), call, () -> {
+        Hooks hooks = new Hooks(recorder.hookPoints(Map.of(ENTRY, Hooks.Kind.STOP)), call, () -> {
             stopped.set(true);
             ready.run();
         });
@@ -73,7 +73,7 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
         // Completes when the run is over, with the reason to give if the guest has never stopped.
         CompletableFuture<String> end = CompletableFuture.completedFuture(whyNoStop);
         try (Runner runner = new Runner(listening)) {
-            boolean survivedEarlierPrograms = Recorder.runEarlier(runner, programs);
+            boolean survivedEarlierPrograms = Recorder.runEarlierPrograms(runner, programs);
             if (survivedEarlierPrograms) {
                 end = start(runner.vm(), programs.get(programs.size() - 1), hooks)
                         .thenApply(trace -> whyNoStop)

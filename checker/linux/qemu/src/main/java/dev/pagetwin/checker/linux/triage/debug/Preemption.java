@@ -28,14 +28,14 @@ public record Preemption(int call, List<Frame> frames) {
      *
      * @param start the function's first instruction, numbered as by {@link Trace#instruction}
      * @param instruction the instruction that it runs next
-     * @param calling whether that is a return address
+     * @param isReturnAddress whether that is a return address
      */
-    public record Frame(String function, int start, int instruction, boolean calling) {
+    public record Frame(String function, int start, int instruction, boolean isReturnAddress) {
 
         /** The frame as the kernel prints it, where (P) marks an exact PC. */
         String text() {
             return function + "+0x" + Integer.toHexString((instruction - start) * Integer.BYTES)
-                    + (calling ? "" : " (P)");
+                    + (isReturnAddress ? "" : " (P)");
         }
     }
 

@@ -60,7 +60,7 @@ public final class Recorder {
     }
 
     /** Resolves the names of hooked functions to their first instructions. */
-    Map<Integer, Hooks.Kind> points(Map<String, Hooks.Kind> byName) {
+    Map<Integer, Hooks.Kind> hookPoints(Map<String, Hooks.Kind> byName) {
         Map<Integer, Hooks.Kind> points = new HashMap<>();
         functionByStart.forEach((start, name) -> {
             Hooks.Kind kind = byName.get(name);
@@ -72,11 +72,11 @@ public final class Recorder {
     }
 
     /** The functions that the last program runs after its setup, each as its first instruction. */
-    public Set<Integer> functions(List<Program> programs) {
+    public Set<Integer> functionsRunBy(List<Program> programs) {
         Program last = last(programs);
         BitSet executed = new BitSet();
         // Pause after the setup, which is call 0, so that the second run collects only the coverage of the calls.
-        if (runEarlier(runner, programs)
+        if (runEarlierPrograms(runner, programs)
                 && runner.vm().runTo(last, 0, /* profile= */ false).end() == Trace.End.PAUSED) {
             runner.vm().run(last, /* profile= */ false).addCoverageTo(executed);
         }
@@ -84,7 +84,7 @@ public final class Recorder {
     }
 
     /** Runs all programs but the last, and returns whether the kernel can go on. */
-    static boolean runEarlier(Runner runner, List<Program> programs) {
+    static boolean runEarlierPrograms(Runner runner, List<Program> programs) {
         runner.reset(programs.get(0).setup());
         for (Program earlier : programs.subList(0, programs.size() - 1)) {
             if (runner.next(earlier, /* profile= */ false).crashed()) {
@@ -101,8 +101,8 @@ public final class Recorder {
      * @return null if that call was not seen in the kernel when the racing call began
      */
     public @Nullable Preemption preemption(List<Program> programs, int call) {
-        Map<Integer, Hooks.Kind> handlers = points(INTERRUPT_HANDLERS);
-        if (handlers.isEmpty() || !runEarlier(runner, programs)) {
+        Map<Integer, Hooks.Kind> handlers = hookPoints(INTERRUPT_HANDLERS);
+        if (handlers.isEmpty() || !runEarlierPrograms(runner, programs)) {
             return null;
         }
         List<Hooks.Entry> entries = runner.vm()
@@ -114,10 +114,10 @@ public final class Recorder {
     /** Records the kernel log. */
     public Recording record(List<Program> programs) {
         Program last = last(programs);
-        if (!runEarlier(runner, programs)) {
+        if (!runEarlierPrograms(runner, programs)) {
             return new Recording(last, List.of());
         }
-        Trace trace = runner.vm().run(last, new Hooks(points(readsLog() ? PRINTK : Map.of())));
+        Trace trace = runner.vm().run(last, new Hooks(hookPoints(readsLog() ? PRINTK : Map.of())));
         return new Recording(last, trace.log());
     }
 

@@ -69,11 +69,11 @@ final class CTemplates {
     /**
      * A block of helpers.txt.
      *
-     * @param names a pattern for the identifiers that make a program need this code
+     * @param namePattern a pattern for the identifiers that make a program need this code
      * @param condition the placeholder after "if" or "unless" in the heading; empty if the block has no condition
      * @param whenSet true for "if", where the placeholder must be 1; false for "unless", where it must be 0
      */
-    private record Helper(String names, String condition, boolean whenSet, String code) {
+    private record Helper(String namePattern, String condition, boolean whenSet, String code) {
         static Helper parse(String block) {
             // The first line is the heading: "NAME NAME", optionally followed by "if FLAG" or "unless FLAG".
             String[] parts = block.split("\n", 2);
@@ -99,14 +99,14 @@ final class CTemplates {
     /**
      * Returns the code of the rows that fit a call, in order and with placeholders.
      *
-     * @throws NoShortForm if an ordinary program cannot make the call
+     * @throws NoShortReproducer if an ordinary program cannot make the call
      */
-    static List<String> of(Call call) throws NoShortForm {
+    static List<String> templatesFor(Call call) throws NoShortReproducer {
         List<String> rows =
                 ROWS.stream().filter(row -> row.fits(call)).map(Row::code).toList();
         // A row that starts with "!" has no C, and says what the call would need.
         if (!rows.isEmpty() && rows.get(0).startsWith("!")) {
-            throw new NoShortForm("it needs"
+            throw new NoShortReproducer("it needs"
                     + fill(rows.get(0).substring(1), Map.of("call", call.type().text())));
         }
         return rows;
@@ -116,12 +116,12 @@ final class CTemplates {
      * Returns the blocks of helpers.txt that some code needs, in the order of the file. A block may use earlier blocks,
      * so the blocks are chosen from the last to the first.
      */
-    static List<String> helpers(String code, Map<String, Object> values) {
+    static List<String> helpersNeededBy(String code, Map<String, Object> values) {
         List<String> needed = new ArrayList<>();
         for (int i = HELPERS.size() - 1; i >= 0; i--) {
             Helper helper = HELPERS.get(i);
             String codeAndChosenHelpers = code + needed;
-            if (helper.applies(values) && uses(codeAndChosenHelpers, helper.names())) {
+            if (helper.applies(values) && usesIdentifier(codeAndChosenHelpers, helper.namePattern())) {
                 needed.add(0, fill(helper.code(), values) + "\n");
             }
         }
@@ -129,7 +129,7 @@ final class CTemplates {
     }
 
     /** Whether code has an identifier that matches a pattern, outside its strings and comments. */
-    static boolean uses(String code, String names) {
+    static boolean usesIdentifier(String code, String names) {
         // Lines that start with "-- " are prose for the first comment.
         String withoutNotes = code.replaceAll("(?m)^-- .*", "");
         return Pattern.compile("\\b(" + names + ")\\b")

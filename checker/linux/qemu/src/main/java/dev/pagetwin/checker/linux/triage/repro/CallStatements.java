@@ -35,7 +35,7 @@ final class CallStatements {
      *
      * @param mustSucceed whether an error makes the reproducer report SKIP; if not, errors are ignored
      */
-    void add(Call call, boolean mustSucceed) throws NoShortForm {
+    void add(Call call, boolean mustSucceed) throws NoShortReproducer {
         String code = expression(call);
         if (call.type() == CallType.THP) {
             settings.addThpSettings(call);
@@ -67,7 +67,7 @@ final class CallStatements {
      * Adds a call in which one allocation is made to fail. If later calls rely on its effect, it is repeated after an
      * error, as in the recorded run.
      */
-    void addWithInjectedFailure(Call call) throws NoShortForm {
+    void addWithInjectedFailure(Call call) throws NoShortReproducer {
         boolean isSyscallWithEffect = !isInstruction(call) && !call.type().invisible();
         // In a program with unchecked=yes any call may fail, and later calls depend only on the success of a fork.
         boolean mayAnyCallFail = cex.finding().program().setup().has(Arg.UNCHECKED);
@@ -85,8 +85,8 @@ final class CallStatements {
     }
 
     /** The C expression that makes a call. */
-    String expression(Call call) throws NoShortForm {
-        return CTemplates.fill(CTemplates.of(call).get(0), Placeholders.valuesFor(cex, call));
+    String expression(Call call) throws NoShortReproducer {
+        return CTemplates.fill(CTemplates.templatesFor(call).get(0), Placeholders.valuesFor(cex, call));
     }
 
     static boolean isInstruction(Call call) {

@@ -66,15 +66,15 @@ final class MainFunction {
      *
      * @param seen what each call observed in the recorded run. If a call succeeded in that run but fails in the
      *     reproducer, the reproducer reports SKIP
-     * @throws NoShortForm if an ordinary program cannot make the calls
+     * @throws NoShortReproducer if an ordinary program cannot make the calls
      */
-    List<String> statements(List<Observation> seen) throws NoShortForm {
+    List<String> statements(List<Observation> seen) throws NoShortReproducer {
         Failure failure = cex.finding().failure();
         // The wrong value that the last call has observed; null for a crash or a leak.
         Mismatch wrong = failure.mismatch();
         List<Call> calls = callsToMake(failure);
         if (wrong != null && seen.size() < calls.size()) {
-            throw new NoShortForm("the calls do not complete");
+            throw new NoShortReproducer("the calls do not complete");
         }
         settings.addInitialSettings();
         boolean checksFault = wrong != null && wrong.kind() == Kind.WRONG_FAULT;
@@ -168,16 +168,16 @@ final class MainFunction {
      * makes a different number of allocations. The recorded value only determines how many values are tried. Each child
      * has its value in the C variable {@code nth}.
      *
-     * @throws NoShortForm if several calls have an injected failure
+     * @throws NoShortReproducer if several calls have an injected failure
      */
-    List<String> injectionLoop() throws NoShortForm {
+    List<String> injectionLoop() throws NoShortReproducer {
         List<Call> injected =
                 program.calls().stream().filter(call -> call.has(Arg.FAIL_NTH)).toList();
         if (injected.isEmpty()) {
             return List.of();
         }
         if (injected.size() > 1) {
-            throw new NoShortForm("it needs injected failures in several calls");
+            throw new NoShortReproducer("it needs injected failures in several calls");
         }
         int lastFailNth = 2 * injected.get(0).get(Arg.FAIL_NTH) + SPARE_ALLOCATIONS;
         // If all children have passed, the test passes. But for a crash or a leak, the code of ParentCheck decides.

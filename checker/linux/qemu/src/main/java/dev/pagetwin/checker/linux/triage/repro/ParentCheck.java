@@ -28,9 +28,9 @@ final class ParentCheck {
      * Returns the first statements of {@code main()}. The parent returns in them, and only children go on to make the
      * calls. Empty for a wrong value, which the process itself checks.
      *
-     * @throws NoShortForm if only pagetwin's guest has the counter that leaks
+     * @throws NoShortReproducer if only pagetwin's guest has the counter that leaks
      */
-    static List<String> statements(KernelCex cex) throws NoShortForm {
+    static List<String> statements(KernelCex cex) throws NoShortReproducer {
         Failure failure = cex.finding().failure();
         return switch (failure.kind()) {
             case LEAK -> leakStatements(failure, cex.pageSize());
@@ -73,7 +73,7 @@ final class ParentCheck {
      * The statements that read the counter after the warm-up runs, and again after the measured runs. The test fails if
      * the counter has grown by at least half of the recorded leak per run.
      */
-    private static List<String> leakStatements(Failure failure, int pageSize) throws NoShortForm {
+    private static List<String> leakStatements(Failure failure, int pageSize) throws NoShortReproducer {
         List<String> lines = new ArrayList<>(List.of(
                 "for (long round = 0, before = 0; !in_child(round ? " + LEAK_RUNS + " : " + WARM_UP_RUNS
                         + "); round++) {",
@@ -95,7 +95,7 @@ final class ParentCheck {
      * A leak counter is a sum of terms, each a number from a file. Returns the terms that any machine can read. The
      * other terms are small corrections, or belong to the cgroups of our guest.
      */
-    private static List<LeakCounter.Term> readableTerms(Failure failure, int pageSize) throws NoShortForm {
+    private static List<LeakCounter.Term> readableTerms(Failure failure, int pageSize) throws NoShortReproducer {
         List<LeakCounter.Term> terms = LeakCounter.named(failure.subject(), pageSize).stream()
                 .flatMap(counter -> counter.terms().stream())
                 // The C helper cannot read a term that is a column of a table.
@@ -103,7 +103,7 @@ final class ParentCheck {
                 .filter(term -> term.path().matches("/(proc|sys/devices|sys/kernel/mm|sys/kernel/slab)/.*"))
                 .toList();
         if (terms.isEmpty()) {
-            throw new NoShortForm("it needs the counters of a memory cgroup or a swap device");
+            throw new NoShortReproducer("it needs the counters of a memory cgroup or a swap device");
         }
         return terms;
     }

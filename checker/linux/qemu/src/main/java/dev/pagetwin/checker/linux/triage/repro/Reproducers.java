@@ -65,7 +65,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     public Reproducer of(KernelCex cex, Runner patched, Runner base) {
         try {
             return confirmedShortReproducer(cex, patched, base);
-        } catch (NoShortForm e) {
+        } catch (NoShortReproducer e) {
             return longReproducer(cex, "There is no short one: ", e);
         } catch (BadInput | Unsupported | SetupException | GuestException | Runner.Crash e) {
             // The guests may be broken, and the next failure needs both. Closing the runners makes them boot new
@@ -76,8 +76,8 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         }
     }
 
-    /** Writes the short program, and runs it on both kernels. Throws {@link NoShortForm} unless it tells them apart. */
-    private Reproducer confirmedShortReproducer(KernelCex cex, Runner patched, Runner base) throws NoShortForm {
+    /** Writes the short program, and runs it on both kernels. Throws {@link NoShortReproducer} unless it tells them apart. */
+    private Reproducer confirmedShortReproducer(KernelCex cex, Runner patched, Runner base) throws NoShortReproducer {
         ShortReproducer program = ShortReproducer.of(cex, patched);
         Call setup = cex.finding().program().setup();
         // The reproducer may take the swap device as an argument. Enable that device, and ask the guest for its path.
@@ -87,11 +87,11 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         Map<String, byte[]> files = compile("reproducer.c", program.source(), arguments);
 
         String output = run(patched, files, setup);
-        boolean kernelHasStopped = stoppedBy(cex.finding().failure(), output);
+        boolean kernelHasStopped = hasStoppedKernel(cex.finding().failure(), output);
         if (!kernelHasStopped) {
-            require(KtapResult.NOT_OK, output, "with the patch");
+            requireResult(KtapResult.NOT_OK, output, "with the patch");
         }
-        require(KtapResult.OK, run(base, files, setup), "on the base");
+        requireResult(KtapResult.OK, run(base, files, setup), "on the base");
 
         String note = "It has " + program.source().lines().count() + " lines, "
                 + (kernelHasStopped ? "does not end" : "fails") + " with the patch and passes on the base.";
@@ -105,7 +105,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
      * Whether the expected failure has presumably stopped the kernel: the failure is a crash other than a mere warning,
      * and the reproducer has printed no result. The missing result then counts as reproducing the failure.
      */
-    static boolean stoppedBy(Failure failure, String output) {
+    static boolean hasStoppedKernel(Failure failure, String output) {
         // "ok 1 " is part of both results, "ok 1 ..." and "not ok 1 ...".
         return failure.source() == Failure.Source.CRASH
                 && failure.kind() != Failure.Kind.WARNING
@@ -119,9 +119,9 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     /**
      * Checks the KTAP result that a reproducer has printed in the guest.
      *
-     * @throws NoShortForm unless the result is the wanted one
+     * @throws NoShortReproducer unless the result is the wanted one
      */
-    static void require(KtapResult wanted, String output, String where) throws NoShortForm {
+    static void requireResult(KtapResult wanted, String output, String where) throws NoShortReproducer {
         String result = output.lines()
                 .filter(line -> line.matches("(not )?ok 1 .*"))
                 .findFirst()
@@ -139,8 +139,8 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     }
 
     /** The reason why a short program is not used, such as "an ordinary program fails on the base". */
-    private static NoShortForm unconfirmed(String outcome, String where) {
-        return new NoShortForm("an ordinary program " + outcome + " " + where);
+    private static NoShortReproducer unconfirmed(String outcome, String where) {
+        return new NoShortReproducer("an ordinary program " + outcome + " " + where);
     }
 
     /** Returns a program that only selects the swap device. The reproducer has to make every other setting itself. */

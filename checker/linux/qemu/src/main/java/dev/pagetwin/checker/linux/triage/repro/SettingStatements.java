@@ -28,12 +28,12 @@ final class SettingStatements {
     }
 
     /** Adds the settings that the user has given with {@code --set}, and then those of the program's setup. */
-    void addInitialSettings() throws NoShortForm {
+    void addInitialSettings() throws NoShortReproducer {
         for (Setting setting : cex.settings()) {
             body.add("if (!access(\"" + setting.path() + "\", F_OK))");
             body.add("\t" + settingStatement(setting.path(), setting.value()));
         }
-        for (String template : CTemplates.of(program.setup())) {
+        for (String template : CTemplates.templatesFor(program.setup())) {
             body.add("CHECK(" + CTemplates.fill(template, Placeholders.valuesFor(cex, program.setup())) + ");");
         }
         addThpSettings(program.setup());

@@ -47,16 +47,16 @@ record ShortReproducer(String source, List<String> arguments) {
      * Translates a counterexample.
      *
      * @param runner has the kernel that fails, and shows which calls succeed there
-     * @throws NoShortForm if an ordinary program cannot cause or see the failure
+     * @throws NoShortReproducer if an ordinary program cannot cause or see the failure
      */
-    static ShortReproducer of(KernelCex found, Runner runner) throws NoShortForm {
+    static ShortReproducer of(KernelCex found, Runner runner) throws NoShortReproducer {
         if (!found.finding().earlier().isEmpty()) {
-            throw new NoShortForm("it needs earlier programs");
+            throw new NoShortReproducer("it needs earlier programs");
         }
         if (Regression.isEarlyEnd(found.finding().failure())) {
-            throw new NoShortForm("it needs the executor's own requests");
+            throw new NoShortReproducer("it needs the executor's own requests");
         }
-        KernelCex cex = Damage.visible(found, runner);
+        KernelCex cex = VisibleDamage.extendUntilVisible(found, runner);
         Call setup = cex.finding().program().setup();
         MainFunction main = new MainFunction(cex);
         List<String> statements =
@@ -65,12 +65,12 @@ record ShortReproducer(String source, List<String> arguments) {
         parentStatements.addAll(main.injectionLoop());
         // The word "main" selects the helper that every program needs.
         String code = "main\n" + String.join("\n", parentStatements) + "\n" + String.join("\n", statements);
-        String helpers = String.join("\n", CTemplates.helpers(code, Placeholders.valuesFor(cex, setup)));
+        String helpers = String.join("\n", CTemplates.helpersNeededBy(code, Placeholders.valuesFor(cex, setup)));
         List<String> arguments = new ArrayList<>();
-        if (CTemplates.uses(helpers, "configure")) {
+        if (CTemplates.usesIdentifier(helpers, "configure")) {
             arguments.add("--configure");
         }
-        if (CTemplates.uses(helpers, "device")) {
+        if (CTemplates.usesIdentifier(helpers, "device")) {
             arguments.add(DEVICE);
         }
         String source = headerComment(cex, helpers, arguments)
@@ -84,7 +84,7 @@ record ShortReproducer(String source, List<String> arguments) {
     private static String headerComment(KernelCex cex, String helpers, List<String> arguments) {
         String summary = "Fails on Linux " + cex.kernel() + " (arm64) with the patch, and passes without it: "
                 + cex.finding().failure().title() + ".";
-        boolean needsSwap = CTemplates.uses(helpers, "sysinfo");
+        boolean needsSwap = CTemplates.usesIdentifier(helpers, "sysinfo");
         if (needsSwap) {
             summary += " Swap device: "
                     + Arg.SWAP.text(cex.finding().program().setup().get(Arg.SWAP)) + ".";

@@ -38,7 +38,7 @@ final class WrongValueCheck {
         this.body = body;
     }
 
-    void addCallAndCheck() throws NoShortForm {
+    void addCallAndCheck() throws NoShortReproducer {
         if (call.has(Arg.FAIL_NTH)) {
             body.add("fail_nth(nth);");
         }
@@ -55,7 +55,7 @@ final class WrongValueCheck {
      * Checks a system call's result, which is a number of pages or a negative errno. The failure may not list all
      * allowed results, so the check fails only for the kind of error that was recorded.
      */
-    private void addResultCheck() throws NoShortForm {
+    private void addResultCheck() throws NoShortReproducer {
         long expected = wrong.allowed().get(0);
         long found = wrong.found();
         String code = calls.expression(call);
@@ -72,7 +72,7 @@ final class WrongValueCheck {
      * Adds a failing access: first to the pages before the wrong page, and then to the wrong page alone, with the
      * check.
      */
-    private void addAccessCheck() throws NoShortForm {
+    private void addAccessCheck() throws NoShortReproducer {
         if (wrong.page() > 0) {
             calls.add(call.with(Arg.LEN, wrong.page()), /* mustSucceed= */ true);
         }
@@ -85,7 +85,7 @@ final class WrongValueCheck {
     }
 
     /** Adds a read of the one granule whose data or tag is wrong, and its check. */
-    private void addContentCheck(Call access) throws NoShortForm {
+    private void addContentCheck(Call access) throws NoShortReproducer {
         boolean isTagWrong = wrong.kind() == Kind.LOST_TAGS || wrong.kind() == Kind.WRONG_TAGS;
         Call read = access;
         if (access.type() == CallType.READ) {
@@ -97,7 +97,7 @@ final class WrongValueCheck {
     }
 
     /** Adds an access that has wrongly faulted or not faulted, and its check. */
-    private void addFaultCheck(Call access) throws NoShortForm {
+    private void addFaultCheck(Call access) throws NoShortReproducer {
         // The mismatch records each fault by its ordinal.
         Fault found = Fault.values()[(int) wrong.found()];
         if (CallStatements.isInstruction(access)) {

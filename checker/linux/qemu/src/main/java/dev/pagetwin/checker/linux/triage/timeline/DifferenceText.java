@@ -51,7 +51,7 @@ final class DifferenceText {
             return List.of();
         }
         List<String> lines = differences.get(0).lines("First difference: ");
-        if (table.partial()) {
+        if (table.isPartial()) {
             lines.add("  Not every page was read after every call, so there may be an earlier one.");
         }
         return lines;
@@ -69,8 +69,8 @@ final class DifferenceText {
         }
         if (table.steps().isEmpty()) {
             table.notes().forEach(note -> lines.addAll(Wrap.words("", note, WIDTH)));
-        } else if (!table.gap().isEmpty()) {
-            lines.addAll(Wrap.words("", table.gap(), WIDTH));
+        } else if (!table.whereReadingStopped().isEmpty()) {
+            lines.addAll(Wrap.words("", table.whereReadingStopped(), WIDTH));
         } else if (differences.isEmpty()) {
             lines.add("Base and patch do not differ in what was read of their pages.");
         }

@@ -13,7 +13,7 @@ record PageAddress(int mm, int va) implements Comparable<PageAddress> {
      * A pseudo-page for the leaked swap slots: those that have a count or saved tags although no PTE refers to them. It
      * sorts last.
      */
-    static final PageAddress NO_PTE = new PageAddress(Memory.PROCESSES, 0);
+    static final PageAddress LEAKED_SLOTS = new PageAddress(Memory.PROCESSES, 0);
 
     /** A call of this type on this page. */
     Call call(CallType type) {
@@ -23,7 +23,7 @@ record PageAddress(int mm, int va) implements Comparable<PageAddress> {
     /** Names ascending pages of one process, such as {@code mm=A va=0-3,8}. */
     static String text(List<PageAddress> pages) {
         PageAddress first = pages.get(0);
-        if (first.equals(NO_PTE)) {
+        if (first.equals(LEAKED_SLOTS)) {
             return "slots without a PTE";
         }
         return "mm=" + Arg.MM.text(first.mm) + " va="

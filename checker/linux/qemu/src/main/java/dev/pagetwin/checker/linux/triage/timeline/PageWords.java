@@ -94,7 +94,7 @@ final class PageWords {
      * @param readsSavedTags whether the plugin can see, on this kernel, the copy of a page's tags that is kept while
      *     the page is in swap
      */
-    PageReading reading(Vma vma, @Nullable Content content, boolean readsSavedTags) {
+    PageReading describe(Vma vma, @Nullable Content content, boolean readsSavedTags) {
         addPte();
         String frame = "";
         String slot = "";

@@ -23,7 +23,7 @@ import java.util.Set;
  * @param finding the failure, with its program
  * @param pauses the steps after which the pages are read
  * @param pages the numbers of the virtual pages to read, in ascending order; they are read in every process
- * @param partial whether a mapped page or an early call is left out
+ * @param isPartial whether a mapped page or an early call is left out
  * @param readsContent whether data and tags are read too
  * @param notes sentences for the user on what is left out
  */
@@ -31,7 +31,7 @@ record ReadingPlan(
         Finding finding,
         List<Pause> pauses,
         List<Integer> pages,
-        boolean partial,
+        boolean isPartial,
         boolean readsContent,
         List<String> notes) {
     /** The most steps after which pages are read. */
@@ -43,13 +43,13 @@ record ReadingPlan(
     /**
      * A point at which the program is paused for a reading: the end of a step.
      *
-     * @param first the step's first call, counted from 1
-     * @param last the step's last call; only a race has more than one call
-     * @param memory the processes and their VMAs after the step, as the specification predicts them
+     * @param firstCall the step's first call, counted from 1
+     * @param lastCall the step's last call; only a race has more than one call
+     * @param predictedMemory the processes and their VMAs after the step, as the specification predicts them
      */
-    record Pause(int first, int last, Memory memory) {
-        boolean has(int call) {
-            return first <= call && call <= last;
+    record Pause(int firstCall, int lastCall, Memory predictedMemory) {
+        boolean includesCall(int call) {
+            return firstCall <= call && call <= lastCall;
         }
     }
 
@@ -72,7 +72,7 @@ record ReadingPlan(
         if (pauses.size() > MAX_PAUSES) {
             pauses = pauses.subList(pauses.size() - MAX_PAUSES, pauses.size());
             notes.add("The program is long, so no page was read before call "
-                    + pauses.get(0).first() + ".");
+                    + pauses.get(0).firstCall() + ".");
         }
         // If the program has the setting unchecked=yes, the specification does not predict the contents of its pages. A
         // page could then hold another process's data without anyone noticing, and the report must not show that.
@@ -87,7 +87,7 @@ record ReadingPlan(
     List<PageAddress> addresses(Pause pause) {
         List<PageAddress> addresses = new ArrayList<>();
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
-            if (pause.memory().alive(mm)) {
+            if (pause.predictedMemory().alive(mm)) {
                 for (int va : pages) {
                     addresses.add(new PageAddress(mm, va));
                 }
@@ -111,10 +111,10 @@ record ReadingPlan(
             }
             Pause pause = new Pause(callsSoFar + 1, callsSoFar + step.calls().size(), after);
             pauses.add(pause);
-            if (pause.has(finding.failure().call())) {
+            if (pause.includesCall(finding.failure().call())) {
                 break;
             }
-            callsSoFar = pause.last();
+            callsSoFar = pause.lastCall();
             memory = after;
         }
         return pauses;
@@ -124,7 +124,7 @@ record ReadingPlan(
     private static List<Integer> mappedPages(List<Pause> pauses) {
         BitSet mapped = new BitSet();
         for (Pause pause : pauses) {
-            Memory memory = pause.memory();
+            Memory memory = pause.predictedMemory();
             for (int mm = 0; mm < Memory.PROCESSES; mm++) {
                 for (int va = 0; memory.alive(mm) && va < memory.pages(); va++) {
                     if (memory.vma(mm, va).mapped()) {

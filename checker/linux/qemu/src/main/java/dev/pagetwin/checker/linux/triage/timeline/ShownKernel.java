@@ -8,9 +8,9 @@ import java.util.List;
 /**
  * A kernel whose pages a {@link StateTable} shows.
  *
- * @param limit why the plugin cannot read all of its state; empty if it can
+ * @param whyNotFullyReadable why the plugin cannot read all of its state; empty if it can
  */
-public record ShownKernel(Runner runner, String limit) {
+public record ShownKernel(Runner runner, String whyNotFullyReadable) {
     /** The kernel of a runner whose guests have this configuration. */
     public static ShownKernel of(Runner runner, VmConfig vm) {
         if (!vm.monitored()) {
@@ -21,6 +21,6 @@ public record ShownKernel(Runner runner, String limit) {
     }
 
     boolean isFullyReadable() {
-        return limit.isEmpty();
+        return whyNotFullyReadable.isEmpty();
     }
 }

@@ -18,13 +18,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param steps the rows of each step, by the number of its last call. A step has rows for the pages that it has
  *     changed. The last step has rows for all pages in use. A step that was not read is missing.
  * @param hasBase whether a base was read too
- * @param partial whether the program is too large to read every page after every step
- * @param gap a sentence such as "The base could not be read from call 5 on."; empty if both kernels were read to the
+ * @param isPartial whether the program is too large to read every page after every step
+ * @param whereReadingStopped a sentence such as "The base could not be read from call 5 on."; empty if both kernels were read to the
  *     end
  * @param notes sentences on what was not read, and why
  */
 public record StateTable(
-        SortedMap<Integer, List<PageRow>> steps, boolean hasBase, boolean partial, String gap, List<String> notes) {
+        SortedMap<Integer, List<PageRow>> steps, boolean hasBase, boolean isPartial, String whereReadingStopped, List<String> notes) {
     /**
      * One row: the pages of one process that differ only in their frame numbers and swap slots. The row shows the first
      * of these pages, as each kernel has it.
@@ -55,7 +55,7 @@ public record StateTable(
     }
 
     /** The last call of the first step after which the kernels differ, or 0 if there is none. */
-    public int firstDifference() {
+    public int firstDifferingCall() {
         for (Map.Entry<Integer, List<PageRow>> step : steps.entrySet()) {
             if (step.getValue().stream().anyMatch(PageRow::differs)) {
                 return step.getKey();

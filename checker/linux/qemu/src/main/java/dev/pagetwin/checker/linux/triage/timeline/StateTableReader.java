@@ -42,7 +42,7 @@ final class StateTableReader {
         // The table must not reveal a security bug of a released kernel. The base may be a released kernel, and without
         // a base the tested kernel may be.
         Timeline released = base == null ? testedTimeline : baseTimeline;
-        if (released.sensitive()) {
+        if (released.mayShowSecurityBug()) {
             return StateTable.unread("The pages are not shown, since they may reveal a security bug of a released kernel.");
         }
         SortedMap<Integer, List<PageRow>> steps = rowsByStep(plan, baseTimeline, testedTimeline);
@@ -51,7 +51,7 @@ final class StateTableReader {
         String testedStop = whereReadingStopped(base == null ? "kernel" : "patched kernel", testedTimeline, plan);
         String baseStop = base == null ? "" : whereReadingStopped("base", baseTimeline, plan);
         String gap = (testedStop + " " + baseStop).strip();
-        return new StateTable(steps, base != null, plan.partial(), gap, notes);
+        return new StateTable(steps, base != null, plan.isPartial(), gap, notes);
     }
 
     /** Merges two timelines. A page gets a row in a step if it has changed on either kernel. */
@@ -59,13 +59,13 @@ final class StateTableReader {
         SortedMap<Integer, List<PageRow>> steps = new TreeMap<>();
         int previous = BEFORE_FIRST_CALL;
         for (Pause pause : plan.pauses()) {
-            int call = pause.last();
+            int call = pause.lastCall();
             if (tested.steps().containsKey(call) || base.steps().containsKey(call)) {
                 boolean isLastStep =
-                        call == plan.pauses().get(plan.pauses().size() - 1).last();
+                        call == plan.pauses().get(plan.pauses().size() - 1).lastCall();
                 SortedSet<PageAddress> shown = changedPages(tested, previous, call, isLastStep);
                 shown.addAll(changedPages(base, previous, call, isLastStep));
-                steps.put(call, rows(shown, base.after(call), tested.after(call)));
+                steps.put(call, rows(shown, base.pagesAfter(call), tested.pagesAfter(call)));
             }
             previous = call;
         }
@@ -79,11 +79,11 @@ final class StateTableReader {
     private static SortedSet<PageAddress> changedPages(
             Timeline timeline, int previous, int call, boolean includeUnchanged) {
         SortedSet<PageAddress> changed = new TreeSet<>();
-        timeline.after(call).forEach((address, now) -> {
-            PageReading before = timeline.after(previous).getOrDefault(address, PageReading.UNREAD);
+        timeline.pagesAfter(call).forEach((address, now) -> {
+            PageReading before = timeline.pagesAfter(previous).getOrDefault(address, PageReading.UNREAD);
             // Our QEMU plugin may lose sight of a leaked swap slot although it is still leaked. So if the pseudo-page
             // for leaked slots becomes vacant, that does not count as a change.
-            boolean wasInUse = !before.isVacant() && !address.equals(PageAddress.NO_PTE);
+            boolean wasInUse = !before.isVacant() && !address.equals(PageAddress.LEAKED_SLOTS);
             boolean hasBecomeVacant = now.isVacant() && wasInUse;
             boolean isInUseAndListed = !now.isVacant() && (includeUnchanged || !now.equals(before));
             if (hasBecomeVacant || isInUseAndListed) {
@@ -126,8 +126,8 @@ final class StateTableReader {
      */
     private static String whereReadingStopped(String kernel, Timeline timeline, ReadingPlan plan) {
         for (Pause pause : plan.pauses()) {
-            if (!timeline.steps().containsKey(pause.last())) {
-                return "The " + kernel + " could not be read from call " + pause.first() + " on.";
+            if (!timeline.steps().containsKey(pause.lastCall())) {
+                return "The " + kernel + " could not be read from call " + pause.firstCall() + " on.";
             }
         }
         return "";

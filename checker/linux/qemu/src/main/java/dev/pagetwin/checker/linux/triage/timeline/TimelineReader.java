@@ -113,15 +113,15 @@ final class TimelineReader {
                 notes.add("The reading was interrupted.");
                 return;
             }
-            if (needsSnapshot && pause.first() > callsBeforeSnapshot) {
+            if (needsSnapshot && pause.firstCall() > callsBeforeSnapshot) {
                 saveAsTheFailingRunDid(vm);
                 needsSnapshot = false;
             }
-            boolean stepStalls = pause.has(stallingCall);
+            boolean stepStalls = pause.includesCall(stallingCall);
             Trace.End end = stepStalls ? Trace.End.STALLED : readStep(vm, pause);
             if (end != Trace.End.PAUSED) {
                 mayShowSecurityBug |= end == Trace.End.PANICKED || end == Trace.End.STALLED;
-                notes.add("No page was read from call " + pause.first() + " on: " + describe(end) + ".");
+                notes.add("No page was read from call " + pause.firstCall() + " on: " + describe(end) + ".");
                 return;
             }
         }
@@ -159,7 +159,7 @@ final class TimelineReader {
         addresses.forEach(address -> probes.add(address.call(CallType.OBSERVE).with(Arg.VIEW, "each")));
         Program observing = withProbesAfter(probes, pause);
         vm.restore();
-        Trace trace = vm.runTo(observing, pause.last() + probes.size(), /* profile= */ false);
+        Trace trace = vm.runTo(observing, pause.lastCall() + probes.size(), /* profile= */ false);
         if (trace.end() != Trace.End.PAUSED) {
             return trace.end();
         }
@@ -167,16 +167,16 @@ final class TimelineReader {
         Map<PageAddress, Content> contents = readContents(vm, pause, probes, observed);
         Map<PageAddress, PageReading> pages = new HashMap<>();
         observed.forEach((address, words) -> {
-            Vma vma = pause.memory().vma(address.mm(), address.va());
-            pages.put(address, words.reading(vma, contents.get(address), kernel.isFullyReadable()));
+            Vma vma = pause.predictedMemory().vma(address.mm(), address.va());
+            pages.put(address, words.describe(vma, contents.get(address), kernel.isFullyReadable()));
         });
         // Look for leaked slots in the state that the plugin has read directly after the step. That state still lists
         // the slots that the step's pages used before. The states after the probes do not.
-        GuestState state = trace.states().get(pause.first());
+        GuestState state = trace.states().get(pause.firstCall());
         if (state != null) {
-            pages.put(PageAddress.NO_PTE, LeakedSlots.describeFirst(state, kernel.isFullyReadable()));
+            pages.put(PageAddress.LEAKED_SLOTS, LeakedSlots.describeFirst(state, kernel.isFullyReadable()));
         }
-        steps.put(pause.last(), pages);
+        steps.put(pause.lastCall(), pages);
         return Trace.End.PAUSED;
     }
 
@@ -187,11 +187,11 @@ final class TimelineReader {
         for (PageAddress address : addresses) {
             // The probes follow the step's last call, in the order of the addresses. So this is the call number of the
             // probe for this address.
-            int call = pause.last() + observed.size() + 1;
+            int call = pause.lastCall() + observed.size() + 1;
             observed.put(address, new PageWords(observing, trace, call, vm.pageSize()));
             boolean pluginHasReadState = trace.states().containsKey(call);
             if (!pluginHasReadState) {
-                stepsUnreadByPlugin.add(pause.last());
+                stepsUnreadByPlugin.add(pause.lastCall());
             }
         }
         return observed;
@@ -210,16 +210,16 @@ final class TimelineReader {
         observed.forEach((address, words) -> {
             Call read = address.call(CallType.READ);
             // Add a read only if the specification defines its result.
-            if (words.isReadable() && pause.memory().defines(read)) {
+            if (words.isReadable() && pause.predictedMemory().defines(read)) {
                 probes.add(read);
-                callNumbers.put(address, pause.last() + probes.size());
+                callNumbers.put(address, pause.lastCall() + probes.size());
             }
         });
         if (callNumbers.isEmpty() || !plan.readsContent()) {
             return Map.of();
         }
         Program reading = withProbesAfter(probes, pause);
-        Trace trace = vm.runTo(reading, pause.last() + probes.size(), /* profile= */ false);
+        Trace trace = vm.runTo(reading, pause.lastCall() + probes.size(), /* profile= */ false);
         // The runner has not judged this run, so check here whether it has read a wrong value.
         Outcome unjudged = new Outcome(reading, trace, /* judged= */ 0, List.of(), /* abandoned= */ null);
         Failure wrong = unjudged.observed(vm.pageSize());
@@ -244,7 +244,7 @@ final class TimelineReader {
      */
     private Program withProbesAfter(List<Call> probes, Pause pause) {
         List<Call> calls = new ArrayList<>(program.calls());
-        calls.addAll(pause.last(), probes);
+        calls.addAll(pause.lastCall(), probes);
         return new Program(program.setup(), calls);
     }
 
@@ -260,7 +260,7 @@ final class TimelineReader {
         } else if (!kernel.isFullyReadable()) {
             // If the plugin has read a state after every step, only the saved tags are missing.
             String missing = stepsUnreadByPlugin.isEmpty() ? "Saved tags were not read" : unread;
-            notes.add(missing + ": " + kernel.limit() + ".");
+            notes.add(missing + ": " + kernel.whyNotFullyReadable() + ".");
         } else if (!stepsUnreadByPlugin.isEmpty()) {
             notes.add(unread + " after call " + PageAddress.ranges(List.copyOf(stepsUnreadByPlugin))
                     + ": the kernel was still at work on user memory.");

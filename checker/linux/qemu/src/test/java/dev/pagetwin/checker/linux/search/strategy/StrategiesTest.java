@@ -132,7 +132,7 @@ class StrategiesTest {
     void exhaustiveSearchExpandsOnlyNewPassingStates() {
         String kernel = "warning made_up on mlock";
         FakeSearch search = FakeSearch.of(kernel, kernel, CallType.MUNLOCK).explore(2);
-        assertThat(search.bugs()).singleElement().matches(Bug::known);
+        assertThat(search.bugs()).singleElement().matches(Bug::isKnown);
         assertThat(paths(search))
                 .anyMatch(path -> path.contains("madvise.pageout"))
                 .anyMatch(path -> path.contains("vmsplice"))

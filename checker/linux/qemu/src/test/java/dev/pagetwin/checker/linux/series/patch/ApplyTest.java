@@ -245,7 +245,7 @@ class ApplyTest extends SeriesFixture {
 
     @Test
     void notesAFileThatOnlyTheDiffstatHas() {
-        assertThat(Diff.parse(" mm/lost.c | 2 +-\n\n" + FIVE, 1).strays())
+        assertThat(Diff.parse(" mm/lost.c | 2 +-\n\n" + FIVE, 1).possiblyLostChanges())
                 .containsExactly("the diffstat of mm/lost.c, which has no diff");
     }
 }

@@ -38,10 +38,10 @@ class BisectionTest {
                 new Hint(suspects, "here"));
         for (int build = 0; build < builds; build++) {
             assertThat(bisection.culprit().text()).contains("not bisected");
-            int version = bisection.next().orElseThrow();
+            int version = bisection.nextVersionToTest().orElseThrow();
             bisection.mark(version, MARKS.get(versions.charAt(version - 1)));
         }
-        assertThat(bisection.next()).isEmpty();
+        assertThat(bisection.nextVersionToTest()).isEmpty();
         assertThat(bisection.culprit().text()).isEqualTo(answer);
     }
 }

@@ -32,7 +32,7 @@ class SeriesTest {
                 List.of(new Series.Patch("adds", overlay(1, onDisk)), new Series.Patch("deletes", overlay(2, onDisk))),
                 List.of(file));
         for (Series.Hunk hunk : file.hunks()) {
-            assertThat(series.origins(file, hunk, List.of(hunk.newStart())))
+            assertThat(series.patchesThatMade(file, hunk, List.of(hunk.newStart())))
                     .containsExactly(file.hunks().indexOf(hunk) + 1);
         }
     }

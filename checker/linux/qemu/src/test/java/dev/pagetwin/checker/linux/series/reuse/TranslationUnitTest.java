@@ -97,9 +97,9 @@ class TranslationUnitTest {
             })
     void onlyMovesTheLinesAfterAnUnusedChange(String example) throws MustCompile {
         MovedLines moved = compare(example + "\nstruct s {«|\n» int x; };\nint main(void)\n{}");
-        assertEquals(5, moved.newLine("mm.h", 4));
-        assertEquals(4, moved.newLine("other.h", 4));
-        assertThrows(MustCompile.class, () -> moved.newLine("mm.h", 9));
+        assertEquals(5, moved.newLineNumber("mm.h", 4));
+        assertEquals(4, moved.newLineNumber("other.h", 4));
+        assertThrows(MustCompile.class, () -> moved.newLineNumber("mm.h", 9));
         assertThrows(MustCompile.class, () -> moved.applyTo(new byte[0]));
     }
 

@@ -23,7 +23,7 @@ class CReproducerTest {
 
     private static String checks(String program) {
         return Expectations.of(Program.parse(program)).stream()
-                .map(ReproducerCheck::row)
+                .map(ReproducerCheck::toC)
                 .collect(Collectors.joining());
     }
 
@@ -33,7 +33,7 @@ class CReproducerTest {
                 .contains("[2] = { .type = CALL_STG, .tag = 3 }", "{ 4, SEEN_TAG, 0, 0, 0, 0, NONE_OF, VALUES(0) }")
                 .doesNotContain("#include");
         Program sequential = KernelCexTest.RACE.with(2, call -> call.with(Arg.RACE, 0));
-        assertThat(ReproducerCheck.recorded(sequential, 4, KernelCexTest.LOST).row())
+        assertThat(ReproducerCheck.ofRecordedFailure(sequential, 4, KernelCexTest.LOST).toC())
                 .contains(" ONE_OF, VALUES(3)");
     }
 

@@ -24,7 +24,7 @@ class RecorderTest {
             runner.reset(race.setup());
             Recorder recorder = new Recorder(runner);
             Recording recording = recorder.record(List.of(race));
-            assertThat(recorder.functions(List.of(race))).isNotEmpty();
+            assertThat(recorder.functionsRunBy(List.of(race))).isNotEmpty();
             assertThat(recording.log())
                     .anyMatch(line -> line.call() == 5 && line.text().startsWith("Adding "));
             assertThat(recorder.preemption(List.of(race), 3).frames())
@@ -36,7 +36,7 @@ class RecorderTest {
             Trace hooked = runner.vm()
                     .run(
                             race,
-                            new Hooks(recorder.points(
+                            new Hooks(recorder.hookPoints(
                                     Map.of("prb_reserve", Hooks.Kind.RESERVE, "prb_final_commit", Hooks.Kind.COMMIT))));
             Trace plain = runner.run(race).trace();
             assertThat(plain.entries()).isEmpty();

@@ -48,7 +48,7 @@ class ShortReproducerTest {
         return new KernelCex("6.12", 4096, "none", new Finding(Program.parse(text), failure));
     }
 
-    private static ShortReproducer of(KernelCex cex) throws NoShortForm {
+    private static ShortReproducer of(KernelCex cex) throws NoShortReproducer {
         try (Runner runner = new Runner(FakeKernel.CORRECT)) {
             return ShortReproducer.of(cex, runner);
         }
@@ -58,8 +58,8 @@ class ShortReproducerTest {
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SETUP")
     void everyCallHasATemplateOrAReason(CallType type) {
         try {
-            assertThat(CTemplates.of(Call.of(type))).isNotEmpty();
-        } catch (NoShortForm e) {
+            assertThat(CTemplates.templatesFor(Call.of(type))).isNotEmpty();
+        } catch (NoShortReproducer e) {
             assertThat(e).hasMessageStartingWith("it needs ");
             return;
         }
@@ -70,7 +70,7 @@ class ShortReproducerTest {
     }
 
     @Test
-    void aBrokenRuleGetsAShortProgramOnlyIfAReadShowsTheDamage() throws NoShortForm {
+    void aBrokenRuleGetsAShortProgramOnlyIfAReadShowsTheDamage() throws NoShortReproducer {
         Failure breach = Failure.titled(Failure.Source.MONITOR, "NoStaleTranslation in f");
         KernelCex cex =
                 new KernelCex("6.12", 4096, "none", new Finding(Program.parse("setup; mmap; store data=3"), breach));
@@ -81,7 +81,7 @@ class ShortReproducerTest {
     }
 
     @Test
-    void aWarningInTheFileOfACounterNeedsARead() throws NoShortForm {
+    void aWarningInTheFileOfACounterNeedsARead() throws NoShortReproducer {
         Program program = Program.parse("setup; mmap");
         try (Runner runner = new Runner(FakeKernel.parse("warning-in-read show on mmap"))) {
             Finding finding = new Finding(program, runner.check(program).failure());
@@ -94,7 +94,7 @@ class ShortReproducerTest {
     }
 
     @Test
-    void theReadmeExampleIsShortAndTurnsOffOnlyTheNamedDevice() throws NoShortForm {
+    void theReadmeExampleIsShortAndTurnsOffOnlyTheNamedDevice() throws NoShortReproducer {
         ShortReproducer program = of(cex("setup; mmap mte=yes; stg tag=1; madvise.pageout; swapoff; read", LOST_TAG));
         assertThat(program.source().lines()).hasSizeLessThanOrEqualTo(100);
         assertThat(program.source())
@@ -110,7 +110,7 @@ class ShortReproducerTest {
     }
 
     @Test
-    void eachAllocationOfAnInjectedCallFailsInAChildOfItsOwn() throws NoShortForm {
+    void eachAllocationOfAnInjectedCallFailsInAChildOfItsOwn() throws NoShortReproducer {
         assertThat(of(cex("setup; mmap mte=yes map=shared; madvise.pageout fail-nth=3; ldg", LOST_TAG))
                         .source())
                 .containsSubsequence(
@@ -124,7 +124,7 @@ class ShortReproducerTest {
     }
 
     @Test
-    void aVisibleCallIsRepeatedAfterItsInjectedFailure() throws NoShortForm {
+    void aVisibleCallIsRepeatedAfterItsInjectedFailure() throws NoShortReproducer {
         assertThat(of(cex("setup; mmap; mprotect mte=yes fail-nth=1; ldg", LOST_TAG))
                         .source())
                 .containsSubsequence(
@@ -150,13 +150,13 @@ class ShortReproducerTest {
             OK | ok 1 a # SKIP needs swap | is skipped (needs swap)
             """)
     void onlyTheWantedResultConfirms(TestOutput.KtapResult wanted, String output, String found) {
-        assertThatThrownBy(() -> Reproducers.require(wanted, output, "here"))
+        assertThatThrownBy(() -> Reproducers.requireResult(wanted, output, "here"))
                 .hasMessage("an ordinary program " + found + " here");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"store data=2", "madvise.pageout", "reclaim"})
-    void furtherCallsBringOutTheDamageOfABrokenRule(String call) throws NoShortForm {
+    void furtherCallsBringOutTheDamageOfABrokenRule(String call) throws NoShortReproducer {
         Failure breach = Failure.titled(Failure.Source.MONITOR, "DirtyStateIsKept in f");
         KernelCex cex =
                 new KernelCex("6.12", 4096, "none", new Finding(Program.parse("setup; mmap; store data=1"), breach));
@@ -174,7 +174,7 @@ class ShortReproducerTest {
             stack dump in f | logged("f")
             stall in munmap | never ending
             """)
-    void aParentLooksForWhatNoCallReturns(String title, String code) throws NoShortForm {
+    void aParentLooksForWhatNoCallReturns(String title, String code) throws NoShortReproducer {
         assertThat(of(cex("setup; mmap", title)).source()).contains(code, "in_child(");
     }
 
@@ -186,7 +186,7 @@ class ShortReproducerTest {
         "leaked pages, 1..1, false"
     })
     void onlyACrashIsConfirmedByAProgramThatDoesNotEnd(String title, String output, boolean confirmed) {
-        assertThat(Reproducers.stoppedBy(cex("setup", title).finding().failure(), output))
+        assertThat(Reproducers.hasStoppedKernel(cex("setup", title).finding().failure(), output))
                 .isEqualTo(confirmed);
     }
 }

@@ -73,7 +73,7 @@ class StateTableTest {
 
     @Test
     void aReadingDoesNotDisturbLaterCalls() {
-        assertThat(table(SWAPOFF, "unsaved-tags on observe, madvise.pageout").firstDifference())
+        assertThat(table(SWAPOFF, "unsaved-tags on observe, madvise.pageout").firstDifferingCall())
                 .isZero();
     }
 
@@ -104,7 +104,7 @@ class StateTableTest {
         ShownKernel patched = kernel(PATCHED + "unsaved-tags on madvise.pageout after munmap");
 
         assertThat(StateTable.read(finding, 0, patched, kernel(BASE), Stop.NEVER)
-                        .firstDifference())
+                        .firstDifferingCall())
                 .isEqualTo(3);
     }
 
@@ -152,7 +152,7 @@ class StateTableTest {
                 new ShownKernel(kernel(PATCHED + "unsaved-tags on mmap").runner(), "found no MTE_PAGES");
         StateTable table = StateTable.read(failingAtLastCall(SWAPOFF), 0, ownStore, kernel(BASE), Stop.NEVER);
 
-        assertThat(table.firstDifference()).isZero();
+        assertThat(table.firstDifferingCall()).isZero();
         assertThat(table.notes()).containsExactly("Patch: Saved tags were not read: found no MTE_PAGES.");
     }
 

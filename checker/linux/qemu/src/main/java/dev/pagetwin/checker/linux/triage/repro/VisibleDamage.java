@@ -18,24 +18,24 @@ import java.util.stream.Stream;
  * before it has damaged any data, but a short reproducer is an ordinary program, which can only read wrong values. So
  * this class appends writes, swap-outs and reads, and runs each such program until a program reads a wrong value.
  */
-final class Damage {
+final class VisibleDamage {
     private static final int SWAP_IO_MICROSECONDS = 100_000;
 
-    private Damage() {}
+    private VisibleDamage() {}
 
     /**
      * Returns a counterexample whose failure an ordinary program can see.
      *
-     * @throws NoShortForm if none is found
+     * @throws NoShortReproducer if none is found
      */
-    static KernelCex visible(KernelCex cex, Runner runner) throws NoShortForm {
+    static KernelCex extendUntilVisible(KernelCex cex, Runner runner) throws NoShortReproducer {
         Failure failure = cex.finding().failure();
         if (failure.mismatch() != null || ParentCheck.canDetect(failure)) {
             return cex;
         }
         // Fail early if a call has no short form, such as a race. CTemplates.of throws for it.
         for (Call call : cex.finding().program().calls()) {
-            CTemplates.of(call);
+            CTemplates.templatesFor(call);
         }
         for (Program longer : continuations(cex.finding().program())) {
             Failure wrong = runner.run(longer).observed(cex.pageSize());
@@ -43,7 +43,7 @@ final class Damage {
                 return new KernelCex(cex.kernel(), cex.pageSize(), cex.replay(), new Finding(longer, wrong));
             }
         }
-        throw new NoShortForm("a process sees no wrong value, even after further writes and a swap-out");
+        throw new NoShortReproducer("a process sees no wrong value, even after further writes and a swap-out");
     }
 
     /**

@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param onBase the first run on the base, or null without one
  * @param problems what has gone wrong in the first run on the tested kernel
  */
-public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Problem> problems) {
+public record ProgramJudgement(Execution run, @Nullable Execution onBase, List<Problem> problems) {
     /** How many different start times are tried. A complaint of the program must show at all of them. */
     public static final int STARTS = 5;
 
@@ -68,7 +68,7 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
             String name, String text, @Nullable Failure failure, Blame blame) {}
 
     /** Runs the program, and decides who is to blame for each of its problems. {@code base} is null without a patch. */
-    public static ProgramJudge of(Kernel tested, @Nullable Kernel base) {
+    public static ProgramJudgement of(Kernel tested, @Nullable Kernel base) {
         Execution run = tested.run(/* start= */ 0, /* checksLeaks= */ true);
         // If the program ended and the kernel failed, the failure may have needed the repetitions of the leak check.
         boolean checksLeaks = run.hasEnded() && !run.failures().isEmpty();
@@ -81,7 +81,7 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
         // there.
         TestOutput reference = TestOutput.of(onBase == null || !onBase.hasEnded() ? run : onBase);
         problems.addAll(judgeComplaints(run, reference, patched, unpatched));
-        return new ProgramJudge(run, onBase, problems);
+        return new ProgramJudgement(run, onBase, problems);
     }
 
     private static List<Problem> judgeKernelFailures(Execution run, Runs patched, @Nullable Runs unpatched) {
@@ -116,13 +116,13 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
      * Whether a report must hide the details of a problem. A failure of the kernel may be a security bug of a released
      * kernel, unless the patch is known to cause it.
      */
-    public boolean withholds(Problem problem) {
+    public boolean mustWithhold(Problem problem) {
         return problem.failure() != null && (onBase == null || problem.blame() != Blame.NEW);
     }
 
     /** As much of a problem as a report may show. */
     public String publicText(Problem problem) {
-        return withholds(problem) ? problem.name() : problem.text();
+        return mustWithhold(problem) ? problem.name() : problem.text();
     }
 
     /**
