@@ -25,8 +25,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A user's C program or a kernel selftest that is compiled and ready to run. {@link #run} boots guests that have the
- * program in their initramfs, lets {@link ProgramJudgement} run it on the tested kernel and on the base (the kernel without
- * the patch), and turns the problems that it finds into test results.
+ * program in their initramfs, lets {@link ProgramJudgement} run it on the tested kernel and on the base (the kernel
+ * without the patch), and turns the problems that it finds into test results.
  *
  * @param archive what the program adds to the initramfs
  * @param inBase whether the program is a selftest that the base has too. Many selftests have cases that this guest

@@ -76,7 +76,10 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         }
     }
 
-    /** Writes the short program, and runs it on both kernels. Throws {@link NoShortReproducer} unless it tells them apart. */
+    /**
+     * Writes the short program, and runs it on both kernels. Throws {@link NoShortReproducer} unless it tells them
+     * apart.
+     */
     private Reproducer confirmedShortReproducer(KernelCex cex, Runner patched, Runner base) throws NoShortReproducer {
         ShortReproducer program = ShortReproducer.of(cex, patched);
         Call setup = cex.finding().program().setup();

@@ -19,8 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     changed. The last step has rows for all pages in use. A step that was not read is missing.
  * @param hasBase whether a base was read too
  * @param isPartial whether the program is too large to read every page after every step
- * @param whereReadingStopped a sentence such as "The base could not be read from call 5 on."; empty if both kernels were read to the
- *     end
+ * @param whereReadingStopped a sentence such as "The base could not be read from call 5 on."; empty if both kernels
+ *     were read to the end
  * @param notes sentences on what was not read, and why
  */
 public record StateTable(

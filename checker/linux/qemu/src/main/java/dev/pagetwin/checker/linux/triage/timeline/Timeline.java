@@ -8,8 +8,8 @@ import java.util.Map;
  *
  * @param steps by the number of a step's last call. A step that was not read is missing.
  * @param notes why something was not read
- * @param mayShowSecurityBug whether the pages must not be shown for a released kernel: it panicked or stalled, or a page held a
- *     value that may be another owner's
+ * @param mayShowSecurityBug whether the pages must not be shown for a released kernel: it panicked or stalled, or a
+ *     page held a value that may be another owner's
  */
 record Timeline(Map<Integer, Map<PageAddress, PageReading>> steps, List<String> notes, boolean mayShowSecurityBug) {
     static final Timeline NONE = new Timeline(Map.of(), List.of(), false);
