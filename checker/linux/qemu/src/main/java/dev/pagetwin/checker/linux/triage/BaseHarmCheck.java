@@ -20,20 +20,22 @@ import java.util.Set;
  * failed allocations. So those timings must be harmless too.
  */
 final class BaseHarmCheck {
+    private final Runner base;
     private final BaseKnowledge baseBugs;
     private final Stop stop;
 
     /** The findings whose programs show a possible security bug of the base with another timing. */
     private final Set<Finding> harmfulWhenRetimed = new HashSet<>();
 
-    BaseHarmCheck(BaseKnowledge baseBugs, Stop stop) {
+    BaseHarmCheck(Runner base, BaseKnowledge baseBugs, Stop stop) {
+        this.base = base;
         this.baseBugs = baseBugs;
         this.stop = stop;
     }
 
     /** Whether the programs show a possible security bug when run on the base now, or have done so when retimed. */
-    boolean mayHarm(Runner base, Finding finding) {
-        return harmfulWhenRetimed.contains(finding) || showsSecurityBug(base, finding);
+    boolean mayHarm(Finding finding) {
+        return harmfulWhenRetimed.contains(finding) || showsSecurityBug(finding);
     }
 
     void noteHarmfulWhenRetimed(Finding finding) {
@@ -44,14 +46,14 @@ final class BaseHarmCheck {
      * Runs the programs on the base with each timing that {@code linux replay} would try, unless the log shows that a
      * {@link BaseInquiry} has done so. After an interrupt there is no time to check, so the finding counts as harmful.
      */
-    void checkUntriedTimings(Runner base, Finding finding, List<Attempt> log) {
+    void checkUntriedTimings(Finding finding, List<Attempt> log) {
         boolean isAlreadyChecked = log.stream().anyMatch(BaseHarmCheck::hasTriedAllTimings) && !stop.shouldStop();
         if (isAlreadyChecked || !Timing.affects(finding)) {
             return;
         }
         if (stop.shouldStop()
                 || Timing.variants(base, finding, Timing.BUDGET)
-                        .anyMatch(variant -> stop.shouldStop() || showsSecurityBug(base, variant))) {
+                        .anyMatch(variant -> stop.shouldStop() || showsSecurityBug(variant))) {
             harmfulWhenRetimed.add(finding);
         }
     }
@@ -64,7 +66,7 @@ final class BaseHarmCheck {
     }
 
     /** Whether the programs of a finding crash the base, or give it a failure that could be a security bug. */
-    private boolean showsSecurityBug(Runner base, Finding finding) {
+    private boolean showsSecurityBug(Finding finding) {
         Failure onBase = finding.runOn(base, Runner.FEW_LEAK_READINGS).failure();
         if (onBase == null || onBase.kind() == Failure.Kind.LEAK) {
             return false;

@@ -79,7 +79,8 @@ final class CallDropper {
             }
         }
         if (!current.hasFailingCall() && !current.program().calls().isEmpty()) {
-            Call cause = current.program().calls().get(current.program().calls().size() - 1);
+            List<Call> calls = current.program().calls();
+            Call cause = calls.get(calls.size() - 1);
             current.tryProgram(ProgramSlice.of(current.program(), cause.range()));
         }
     }

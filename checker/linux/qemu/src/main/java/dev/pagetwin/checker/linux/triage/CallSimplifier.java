@@ -53,7 +53,8 @@ final class CallSimplifier {
             return;
         }
         calls.subList(from, to).replaceAll(CallSimplifier::withoutRaceAndInjection);
-        if (calls.equals(current.program().calls()) || current.tryProgram(new Program(current.program().setup(), calls))) {
+        boolean hadNone = calls.equals(current.program().calls());
+        if (hadNone || current.tryProgram(new Program(current.program().setup(), calls))) {
             return;
         }
         if (to - from > 1) {

@@ -101,15 +101,14 @@ final class SameBugCheck {
      */
     private boolean baseCorruptsSamePage(Program nearby) {
         Violation.Mismatch withPatch = failure.mismatch();
-        if (withPatch == null
-                || !CORRUPTIONS.contains(failure.kind())
-                || nearby.calls().size() > trimmed.program().calls().size()) {
+        boolean hasAddedCall = nearby.calls().size() > trimmed.program().calls().size();
+        if (withPatch == null || !CORRUPTIONS.contains(failure.kind()) || hasAddedCall) {
             return false;
         }
         Outcome outcome = trimmed.with(nearby).runOn(disputed.base(), /* leakReadings= */ 0);
         Failure onBase = outcome.failure();
-        // The outcome names another program if the run has already ended in an earlier program.
-        if (onBase == null || !outcome.program().equals(nearby) || !CORRUPTIONS.contains(onBase.kind())) {
+        boolean endedInEarlierProgram = !outcome.program().equals(nearby);
+        if (onBase == null || endedInEarlierProgram || !CORRUPTIONS.contains(onBase.kind())) {
             return false;
         }
         Violation.Mismatch withoutPatch = onBase.mismatch();

@@ -116,7 +116,7 @@ record ReproducerTables(
 
     /** The C for an argument's value: a number, or a constant such as {@code ARG_SWAP_LOOP} if the value has a name. */
     private static String cConstant(Arg arg, int value) {
-        // words() lists the names of an argument's values. A number has no names, and a flag has "no" and "yes".
+        // The values of a number have no names, and those of a flag are named "no" and "yes".
         boolean isNumberOrFlag = arg.words().isEmpty() || arg.words().contains("yes");
         return isNumberOrFlag
                 ? Integer.toString(value)

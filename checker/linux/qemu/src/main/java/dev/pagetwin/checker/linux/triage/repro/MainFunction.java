@@ -70,14 +70,14 @@ final class MainFunction {
      */
     List<String> statements(List<Observation> seen) throws NoShortReproducer {
         Failure failure = cex.finding().failure();
-        // The wrong value that the last call has observed; null for a crash or a leak.
-        Mismatch wrong = failure.mismatch();
+        // A crash or a leak has no wrong value.
+        Mismatch wrongValue = failure.mismatch();
         List<Call> calls = callsToMake(failure);
-        if (wrong != null && seen.size() < calls.size()) {
+        if (wrongValue != null && seen.size() < calls.size()) {
             throw new NoShortReproducer("the calls do not complete");
         }
         settings.addInitialSettings();
-        boolean checksFault = wrong != null && wrong.kind() == Kind.WRONG_FAULT;
+        boolean checksFault = wrongValue != null && wrongValue.kind() == Kind.WRONG_FAULT;
         if (checksFault || seen.stream().anyMatch(MainFunction::hasFaulted)) {
             body.add("catch_faults();");
         }
@@ -92,8 +92,8 @@ final class MainFunction {
             if (hasSeveralProcesses) {
                 openProcessBlock(calls, i);
             }
-            if (wrong != null && i == calls.size() - 1) {
-                new WrongValueCheck(program, call, wrong, callStatements, body).addCallAndCheck();
+            if (wrongValue != null && i == calls.size() - 1) {
+                new WrongValueCheck(program, call, wrongValue, callStatements, body).addCallAndCheck();
             } else if (call.has(Arg.FAIL_NTH)) {
                 callStatements.addWithInjectedFailure(call);
             } else {
@@ -101,7 +101,7 @@ final class MainFunction {
                 callStatements.add(call, /* mustSucceed= */ hasSucceeded);
             }
         }
-        if (wrong == null) {
+        if (wrongValue == null) {
             addExit(hasSeveralProcesses);
         }
         if (hasSeveralProcesses) {
@@ -164,9 +164,9 @@ final class MainFunction {
      * Returns the statements that fork one child for each value of fail-nth, the argument that makes the n-th
      * allocation of a call fail. Only the children go on to make the calls. Empty if no call has that argument.
      *
-     * <p>The recorded value cannot be used as it is. The reproducer has other VMAs than the executor, so the same call
-     * makes a different number of allocations. The recorded value only determines how many values are tried. Each child
-     * has its value in the C variable {@code nth}.
+     * <p>The recorded value cannot be used as it is. The reproducer has other VMAs than the recorded run, so the same
+     * call makes a different number of allocations. The recorded value only determines how many values are tried. Each
+     * child has its value in the C variable {@code nth}.
      *
      * @throws NoShortReproducer if several calls have an injected failure
      */
@@ -182,7 +182,7 @@ final class MainFunction {
         int lastFailNth = 2 * injected.get(0).get(Arg.FAIL_NTH) + SPARE_ALLOCATIONS;
         // If all children have passed, the test passes. But for a crash or a leak, the code of ParentCheck decides.
         boolean hasParentCheck = cex.finding().failure().mismatch() == null;
-        return List.of(
-                "if (!with_each_failure(" + lastFailNth + "))", hasParentCheck ? "\treturn 0;" : "\treturn report(1);");
+        String afterAllChildren = hasParentCheck ? "\treturn 0;" : "\treturn report(1);";
+        return List.of("if (!with_each_failure(" + lastFailNth + "))", afterAllChildren);
     }
 }

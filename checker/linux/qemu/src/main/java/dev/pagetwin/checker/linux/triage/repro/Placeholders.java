@@ -120,10 +120,10 @@ final class Placeholders {
     private void putProgramValues() {
         // The size in bytes of what the program calls a page. Arg.HUGETLB is the order of a hugetlb page, or else 0.
         long unit = (long) cex.pageSize() << program.setup().get(Arg.HUGETLB);
+        List<String> processNames = Arg.MM.words();
         // For each page of the program, the hugetlb pool needs one page in the file and two in each process: a private
-        // copy and a hugetlb reservation. The words of Arg.MM are the names of the possible processes.
-        int processes = Arg.MM.words().size();
-        int poolPages = (2 * processes + 1) * program.setup().get(Arg.PAGES);
+        // copy and a hugetlb reservation.
+        int poolPages = (2 * processNames.size() + 1) * program.setup().get(Arg.PAGES);
 
         values.put("name", cex.finding().failure().title().replaceAll(UNSAFE_IN_NAME, "_"));
         values.put("page-size", cex.pageSize());

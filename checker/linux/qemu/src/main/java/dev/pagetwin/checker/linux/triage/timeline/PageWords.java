@@ -96,36 +96,47 @@ final class PageWords {
      */
     PageReading describe(Vma vma, @Nullable Content content, boolean readsSavedTags) {
         addPte();
-        String frame = "";
-        String slot = "";
         if (flags.has("present")) {
-            GuestState.Frame mapped = pluginFrame();
-            frame = "0x" + Long.toHexString(pfnOrSwapEntry);
-            addFolio(mapped);
-            addContent(content);
-            if (flags.has("swapcache")) {
-                // Only the plugin can tell which slot a page in the swap cache has.
-                if (mapped != null && mapped.slot() != GuestState.NO_SLOT) {
-                    slot = GuestState.Slot.name(mapped.slot());
-                    addSlot(readsSavedTags);
-                } else {
-                    markSlotUnread();
-                }
-            }
-        } else if (isSwapEntry()) {
-            slot = swapType() + ":" + (pfnOrSwapEntry >> SWAP_TYPE_BITS);
-            putIfRead(pluginState != null, PageField.EXCLUSIVE_ENTRY, modelWordIfSet(Flag.EXCLUSIVE));
-            if (pluginState != null) {
-                addSlot(readsSavedTags);
-            } else {
-                markSlotUnread();
-            }
-        } else if (vma.fileBacked() && !flags.has("resident")) {
+            return describePresentPage(content, readsSavedTags);
+        }
+        if (isSwapEntry()) {
+            return describeSwapEntry(readsSavedTags);
+        }
+        if (vma.fileBacked() && !flags.has("resident")) {
             // A file page that is not in memory may be a shmem page in swap. Shmem keeps its swap entries in the page
             // cache, which the plugin does not read. So mark the slot's fields as unread, and not as clear.
             markSlotUnread();
         }
+        return new PageReading(words, /* frame= */ "", /* slot= */ "");
+    }
+
+    private PageReading describePresentPage(@Nullable Content content, boolean readsSavedTags) {
+        GuestState.Frame mapped = pluginFrame();
+        addFolio(mapped);
+        addContent(content);
+        String slot = "";
+        if (flags.has("swapcache")) {
+            // Only the plugin can tell which slot a page in the swap cache has.
+            if (mapped != null && mapped.slot() != GuestState.NO_SLOT) {
+                slot = GuestState.Slot.name(mapped.slot());
+                addSlot(readsSavedTags);
+            } else {
+                markSlotUnread();
+            }
+        }
+        String frame = "0x" + Long.toHexString(pfnOrSwapEntry);
         return new PageReading(words, frame, slot);
+    }
+
+    private PageReading describeSwapEntry(boolean readsSavedTags) {
+        putIfRead(pluginState != null, PageField.EXCLUSIVE_ENTRY, modelWordIfSet(Flag.EXCLUSIVE));
+        if (pluginState != null) {
+            addSlot(readsSavedTags);
+        } else {
+            markSlotUnread();
+        }
+        long swapOffset = pfnOrSwapEntry >> SWAP_TYPE_BITS;
+        return new PageReading(words, /* frame= */ "", /* slot= */ swapType() + ":" + swapOffset);
     }
 
     /** Sets the fields that describe the PTE. */

@@ -1,0 +1,22 @@
+package dev.pagetwin.checker.linux.triage;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import java.util.function.Consumer;
+
+/** Passes a {@link Judge}'s current activity on to the listener that shows it in a progress line. */
+final class TriageProgress {
+    private Consumer<String> listener = activity -> {};
+
+    void setListener(Consumer<String> listener) {
+        this.listener = listener;
+    }
+
+    void showShrinking(Finding smallest) {
+        listener.accept("shrinking, " + Phrases.count(smallest.program().calls().size(), "call") + " left");
+    }
+
+    void showTryingBase() {
+        listener.accept("trying it on the base");
+    }
+}
