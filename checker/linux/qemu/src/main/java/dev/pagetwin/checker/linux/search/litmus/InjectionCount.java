@@ -11,7 +11,8 @@ import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Program;
 
 /**
- * The job that counts, as {@link Counter#INJECTED}, the values of fail-nth that make something fail in a call.
+ * The job that finds how many failures can be injected into a call with {@code fail-nth=*}. It runs the call with
+ * {@code fail-nth=1}, 2, and so on, until nothing fails any more. The number is returned as {@link Counter#INJECTED}.
  *
  * @param index the call's index from 0
  */

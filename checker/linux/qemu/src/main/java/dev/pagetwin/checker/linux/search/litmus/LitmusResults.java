@@ -59,16 +59,16 @@ public final class LitmusResults {
         if (runs.count() == 0) {
             return false;
         }
-        boolean newCode = runs.code().addTo(ranBySamples);
+        boolean ranNewCode = runs.code().addTo(ranBySamples);
         Answer outcome = testCase.choice().asWritten(runs.answer());
-        boolean newOutcome = !of(testCase).has(outcome);
+        boolean isNewOutcome = !of(testCase).has(outcome);
         if (variant.hasOutcome()) {
             of(testCase).add(variant, runs.program(), outcome, runs.count());
         }
-        if (newCode) {
+        if (ranNewCode) {
             samples.add(runs.program());
         }
-        return newOutcome || newCode;
+        return isNewOutcome || ranNewCode;
     }
 
     public long runs() {
@@ -99,16 +99,14 @@ public final class LitmusResults {
         return statistics.get(Counter.SCHEDULES) > 0 && statistics.get(Counter.OVERLAPPED) == 0;
     }
 
-    /**
-     * Returns a note for each kind of detour: a call of the test whose result did not come from one plain system call.
-     */
+    /** Returns a note for each way in which a call's result did not come from one ordinary system call. */
     public List<String> detours() {
         return List.copyOf(statistics.group(CounterGroup.NOTED_ANSWER).keySet());
     }
 
     /**
-     * Lists the {@link #detours} that only one of two kernels has. Call it on the results of the base, the unpatched
-     * kernel. The tables of outcomes do not show such a difference.
+     * Lists the {@link #detours} that only one of two kernels has, which the tables of outcomes do not show. Call this
+     * on the results of the unpatched kernel.
      */
     public List<String> detoursAsBaseOf(LitmusResults patched) {
         List<String> lines = new ArrayList<>();

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.search.litmus;
 
+import java.util.Set;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.litmus.Variant;
@@ -13,53 +15,91 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Rearranges a race of a litmus test so that another of its calls is the preempted one. Take a race in which the second
- * thread's calls B and C preempt A. Role 0 is that race. In role 1, A preempts B, and C follows. In role 2, B runs
- * first, and then A preempts C. Each variant also drains the LRU batches before the race.
+ * Rearranges a race of a litmus test so that each of its calls is preempted in turn. Take a race in which the second
+ * thread's calls B and C preempt A. It has three variants:
+ *
+ * <ol>
+ *   <li>B and C preempt A, as written.
+ *   <li>A preempts B, and C follows.
+ *   <li>B runs first, and then A preempts C.
+ * </ol>
+ *
+ * <p>Each variant also drains the LRU batches before the race.
  */
 final class RaceVariants {
     private RaceVariants() {}
 
     /**
-     * Arranges a race for a sweep. Returns null if the executor cannot run it.
+     * Returns the variants of the race whose first call is at index {@code first}. Each variant preempts one of the
+     * racing calls, on a guest with either one CPU or two. A line is added to {@code notes} for each variant
+     * that cannot run.
+     */
+    static List<Variant> allOf(Program program, int first, Capabilities kernel, Set<String> notes) {
+        // race=N on a call means that it races against the N calls that follow it.
+        int otherRacingCalls = program.calls().get(first).get(Arg.RACE);
+        int minCpus = program.setup().get(Arg.CPUS);
+        int maxCpus = minCpus;
+        if (otherRacingCalls > 0 && kernel.has(Feature.TWO_CPUS)) {
+            maxCpus = 2;
+        } else if (otherRacingCalls > 0) {
+            notes.add("left out: " + Feature.TWO_CPUS + ": " + kernel.missing().get(Feature.TWO_CPUS));
+        }
+        List<Variant> variants = new ArrayList<>();
+        for (int cpus = minCpus; cpus <= maxCpus; cpus++) {
+            for (int preemptedCall = 0; preemptedCall <= otherRacingCalls; preemptedCall++) {
+                Variant variant = of(program, first, preemptedCall, cpus, kernel);
+                if (variant == null) {
+                    String call =
+                            program.calls().get(first + preemptedCall).type().text();
+                    notes.add("left out: preempting " + call + ", which the executor cannot do in this race");
+                } else {
+                    variants.add(variant);
+                }
+            }
+        }
+        return variants;
+    }
+
+    /**
+     * Returns one variant. Returns null if the executor, the program in the guest that makes the calls, cannot run it.
      *
      * @param first the index of the race's first call
-     * @param role 0 for the race as written; n if its first call preempts the n-th of the second thread
+     * @param preemptedCall 0 for the race as written; n if its first call preempts the n-th call of the second thread
      */
-    static @Nullable Variant of(Program written, int first, int role, int cpus, Capabilities kernel) {
+    static @Nullable Variant of(Program written, int first, int preemptedCall, int cpus, Capabilities kernel) {
         List<Call> calls = new ArrayList<>(written.calls());
-        // For each of those calls, its index in the file.
+        // For each element of calls, its index in the program as written.
         List<Integer> writtenIndexes =
                 new ArrayList<>(IntStream.range(0, calls.size()).boxed().toList());
-        if (role > 0) {
+        if (preemptedCall > 0) {
             Call preempting = calls.remove(first).with(Arg.RACE, 0).with(Arg.DELAY, 0);
-            int victim = first + role - 1;
+            int victim = first + preemptedCall - 1;
             calls.set(
                     victim,
                     calls.get(victim).with(Arg.RACE, 1).with(Arg.RESUME, 0).with(Arg.RESUME_FLUSH, 0));
             calls.add(victim + 1, preempting);
-            writtenIndexes.add(first + role, writtenIndexes.remove(first));
+            writtenIndexes.add(first + preemptedCall, writtenIndexes.remove(first));
         }
-        calls.add(first, drain(written, calls.get(first).mm(), kernel));
+        calls.add(first, drainLruBatches(written, calls.get(first).mm(), kernel));
         writtenIndexes.add(first, Program.NO_CALL);
         int addedCalls = written.uses(Arg.RACE) ? Race.FIRST_RACE.size() : 0;
         Program program = Variant.runnable(
                 new Program(written.setup().with(Arg.CPUS, cpus), Race.FIRST_RACE.subList(0, addedCalls)).then(calls));
-        List<Integer> numbers = IntStream.range(0, written.calls().size())
+        List<Integer> callNumbers = IntStream.range(0, written.calls().size())
                 .mapToObj(i -> addedCalls + writtenIndexes.indexOf(i) + 1)
                 .toList();
-        return program == null ? null : new Variant(program, numbers, numbers.get(first + role) - 1);
+        return program == null ? null : new Variant(program, callNumbers, callNumbers.get(first + preemptedCall) - 1);
     }
 
     /**
      * A call that drains the LRU batches, whose pages reclaim and migration do not see. move_pages() drains them even
      * for a hole.
      */
-    private static Call drain(Program program, int mm, Capabilities kernel) {
-        int last = program.setup().get(Arg.PAGES) - 1;
-        Call migrate = Call.of(CallType.MIGRATE).with(Arg.VA, last);
+    private static Call drainLruBatches(Program program, int mm, Capabilities kernel) {
+        int lastPage = program.setup().get(Arg.PAGES) - 1;
+        Call migrate = Call.of(CallType.MIGRATE).with(Arg.VA, lastPage);
         boolean lastPageIsUnused =
-                !program.uses(Arg.WIDE) && program.calls().stream().allMatch(call -> call.pagesNeeded() <= last);
+                !program.uses(Arg.WIDE) && program.calls().stream().allMatch(call -> call.pagesNeeded() <= lastPage);
         if (lastPageIsUnused && kernel.lacks(program.setup(), migrate) == null) {
             return migrate.with(Arg.MM, mm);
         }

@@ -46,15 +46,15 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
             Outcome outcome = execute(worker, programs.get(i));
             worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
             countRun(worker, outcome.trace());
-            Program answeringProgram = programs.get(i);
-            if (outcome.failure() == null && outcome.abandoned() == null && needsSettledRun(answeringProgram)) {
-                answeringProgram =
-                        new Program(answeringProgram.setup().with(Arg.SETTLED, true), answeringProgram.calls());
-                outcome = worker.runWhole(answeringProgram);
+            Program programWithOutcome = programs.get(i);
+            if (outcome.failure() == null && outcome.abandoned() == null && needsSettledRun(programWithOutcome)) {
+                programWithOutcome =
+                        new Program(programWithOutcome.setup().with(Arg.SETTLED, true), programWithOutcome.calls());
+                outcome = worker.runWhole(programWithOutcome);
                 worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
             }
-            addAnswer(worker, answeringProgram, outcome, executed);
-            noteDetours(worker, answeringProgram, outcome.trace());
+            addAnswer(worker, programWithOutcome, outcome, executed);
+            noteIndirectResults(worker, programWithOutcome, outcome.trace());
             // A stalled guest costs seconds, and the user is told only when the job ends. So end it at once.
             if (outcome.trace().end() == Trace.End.STALLED
                     || worker.result().failures().size() >= MAX_FAILURES) {
@@ -119,18 +119,15 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         }
     }
 
-    /**
-     * Counts the detours of the setup and of the test's own calls: results that did not come from one plain system
-     * call.
-     */
-    private void noteDetours(Worker worker, Program program, Trace trace) {
-        noteDetours(worker, program.setup(), trace.completion(0));
+    /** Notes each result of the setup and of the test's own calls that did not come from one ordinary system call. */
+    private void noteIndirectResults(Worker worker, Program program, Trace trace) {
+        noteIndirectResults(worker, program.setup(), trace.completion(0));
         for (int number : variant.numbers()) {
-            noteDetours(worker, program.calls().get(number - 1), trace.completion(number));
+            noteIndirectResults(worker, program.calls().get(number - 1), trace.completion(number));
         }
     }
 
-    private static void noteDetours(Worker worker, Call call, Trace.@Nullable Completion completion) {
+    private static void noteIndirectResults(Worker worker, Call call, Trace.@Nullable Completion completion) {
         String note = completion == null ? null : completion.describeDetours(call.type());
         if (note != null) {
             worker.count(CounterGroup.NOTED_ANSWER, note, 1);
@@ -159,9 +156,9 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
             if (completion != null && completion.injected()) {
                 worker.count(Counter.INJECTED, 1);
             }
-            boolean races = variant.program().calls().get(number - 1).has(Arg.RACE);
+            boolean beginsRace = variant.program().calls().get(number - 1).has(Arg.RACE);
             // In a sweep, only the race whose delay varies counts as a schedule.
-            if (races && (delays.isEmpty() || number == variant.preempted() + 1)) {
+            if (beginsRace && (delays.isEmpty() || number == variant.preempted() + 1)) {
                 countSchedule(worker, completion, trace.completion(number + 1));
             }
         }

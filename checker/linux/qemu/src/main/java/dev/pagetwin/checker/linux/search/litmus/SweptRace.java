@@ -26,7 +26,9 @@ record SweptRace(Litmus.Case testCase, Variant variant, PreemptionPoints points)
         int[] delays = points.likelyDelays().toArray();
         int count = exhaustive ? delays.length : Math.min(delays.length, affordableRuns());
         // The sample is spread evenly, and keeps the call's start and its end.
-        return IntStream.range(0, count).map(i -> delays[(int) (i * (delays.length - 1L) / Math.max(1, count - 1))]);
+        long lastIndex = delays.length - 1L;
+        int gaps = Math.max(1, count - 1);
+        return IntStream.range(0, count).map(i -> delays[(int) (i * lastIndex / gaps)]);
     }
 
     /**

@@ -29,61 +29,61 @@ import java.util.stream.IntStream;
  */
 final class UnsteadyFacts {
     /** A kernel, and the outcomes that the case has had on it here. */
-    private record Seen(Runner runner, List<Answer> outcomes) {}
+    private record KernelOutcomes(Runner runner, List<Answer> outcomes) {}
 
     private final Program program;
     private final AnyChoice choice;
-    private final List<Seen> kernels;
-    private final Set<Fact> unsteady = new HashSet<>();
+    private final List<KernelOutcomes> kernels;
+    private final Set<Fact> unsteadyFacts = new HashSet<>();
 
     UnsteadyFacts(Litmus.Case testCase, Runner patched, Runner base) {
         // A disturbance would move a race or an injected failure, so the case runs without them.
         this.program = Variant.inSequence(testCase.program().map(call -> call.with(Arg.FAIL_NTH, 0)));
         this.choice = testCase.choice();
-        this.kernels = List.of(new Seen(patched, new ArrayList<>()), new Seen(base, new ArrayList<>()));
+        this.kernels = List.of(new KernelOutcomes(patched, new ArrayList<>()), new KernelOutcomes(base, new ArrayList<>()));
     }
 
     /** Whether the outcomes of the two kernels differ only in unsteady facts. */
     boolean explain(List<Answer> patched, List<Answer> base, Stop stop) {
-        kernels.forEach(kernel -> add(kernel, kernel.runner.run(program)));
+        kernels.forEach(kernel -> recordOutcome(kernel, kernel.runner.run(program)));
         Function<Disturbance, Noise.Sighting> agreeAfter = disturbance -> {
             runDisturbed(disturbance);
-            return Noise.Sighting.of(steadyParts(patched).equals(steadyParts(base)));
+            return Noise.Sighting.of(withoutUnsteadyFacts(patched).equals(withoutUnsteadyFacts(base)));
         };
         return !Noise.decide(Disturbance.FEW.stream(), agreeAfter, stop).isReal();
     }
 
     private void runDisturbed(Disturbance disturbance) {
         List<Program> earlier = List.of(disturbance.earlier(program.setup()));
-        for (Seen kernel : kernels) {
-            add(kernel, kernel.runner.run(earlier, disturbance.delay(program), /* profile= */ false));
+        for (KernelOutcomes kernel : kernels) {
+            recordOutcome(kernel, kernel.runner.run(earlier, disturbance.delay(program), /* profile= */ false));
         }
     }
 
-    private void add(Seen kernel, Outcome run) {
+    private void recordOutcome(KernelOutcomes kernel, Outcome run) {
         if (run.failure() != null || run.abandoned() != null) {
             return;
         }
         // A disturbance puts calls of its own first.
         int last = run.program().calls().size();
-        List<Integer> numbers = IntStream.rangeClosed(last - program.calls().size() + 1, last)
+        List<Integer> numbersOfOwnCalls = IntStream.rangeClosed(last - program.calls().size() + 1, last)
                 .boxed()
                 .toList();
-        kernel.outcomes.add(choice.asWritten(KernelAnswer.of(run.program(), run.trace(), numbers)));
+        kernel.outcomes.add(choice.asWritten(KernelAnswer.of(run.program(), run.trace(), numbersOfOwnCalls)));
         for (Fact fact : Fact.of(kernel.outcomes)) {
             if (fact.variesAmong(kernel.outcomes)) {
-                unsteady.add(fact);
+                unsteadyFacts.add(fact);
             }
         }
     }
 
     /** Returns the distinct outcomes without their unsteady facts, each as a map from a fact to its values. */
-    private Set<Map<Fact, List<String>>> steadyParts(List<Answer> outcomes) {
+    private Set<Map<Fact, List<String>>> withoutUnsteadyFacts(List<Answer> outcomes) {
         Set<Map<Fact, List<String>>> parts = new HashSet<>();
         for (Answer outcome : outcomes) {
             Map<Fact, List<String>> steady = new HashMap<>();
             for (Fact fact : Fact.of(List.of(outcome))) {
-                if (!unsteady.contains(fact)) {
+                if (!unsteadyFacts.contains(fact)) {
                     steady.put(fact, fact.valuesIn(outcome));
                 }
             }

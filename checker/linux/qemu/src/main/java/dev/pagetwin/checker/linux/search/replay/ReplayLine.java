@@ -50,11 +50,7 @@ final class ReplayLine {
         Deque<String> words = new ArrayDeque<>();
         Matcher start = RECORDED_START.matcher(recorded);
         if (start.lookingAt()) {
-            SHELL_WORD
-                    .matcher(recorded.substring(start.end()))
-                    .results()
-                    .map(MatchResult::group)
-                    .forEach(words::add);
+            words.addAll(shellWords(recorded.substring(start.end())));
         }
         String file = words.isEmpty() ? "" : words.removeLast();
         List<String> command = new ArrayList<>(List.of(COMMAND));
@@ -63,7 +59,7 @@ final class ReplayLine {
             String option = words.removeFirst().replaceFirst("^--linux$", "--tree");
             String placeholder = PLACEHOLDERS.get(option);
             if (placeholder != null) {
-                command.addAll(List.of(option, quoted(words.isEmpty() ? "" : words.removeFirst(), placeholder)));
+                command.addAll(List.of(option, quoteOrReplace(words.isEmpty() ? "" : words.removeFirst(), placeholder)));
             } else if (option.equals("--debug") || option.equals("--lockdep")) {
                 command.add(option);
             }
@@ -73,14 +69,13 @@ final class ReplayLine {
         }
         // An empty word is never safe, so any other file name becomes the placeholder.
         boolean isCexFile = file.matches(".*\\.cex'?");
-        command.add(quoted(isCexFile ? file : "", "FILE.cex"));
+        command.add(quoteOrReplace(isCexFile ? file : "", "FILE.cex"));
         return String.join(" ", command);
     }
 
     /** Returns a command that {@link #rebuild} made, with a placeholder for each absolute path on the host. */
     static String portable(String command) {
-        List<String> words = new ArrayList<>(
-                SHELL_WORD.matcher(command).results().map(MatchResult::group).toList());
+        List<String> words = new ArrayList<>(shellWords(command));
         for (int i = 1; i < words.size(); i++) {
             String option = words.get(i - 1);
             String placeholder = PLACEHOLDERS.get(option);
@@ -94,16 +89,19 @@ final class ReplayLine {
 
     /** The arguments of an option in a command that {@link #rebuild} made. */
     static List<String> values(String command, String option) {
-        List<String> words =
-                SHELL_WORD.matcher(command).results().map(MatchResult::group).toList();
+        List<String> words = shellWords(command);
         return IntStream.range(1, words.size())
                 .filter(i -> words.get(i - 1).equals(option))
                 .mapToObj(i -> words.get(i).replace("'", ""))
                 .toList();
     }
 
+    private static List<String> shellWords(String text) {
+        return SHELL_WORD.matcher(text).results().map(MatchResult::group).toList();
+    }
+
     /** Returns a word quoted for the shell, or the placeholder if the word is not safe. */
-    private static String quoted(String word, String placeholder) {
+    private static String quoteOrReplace(String word, String placeholder) {
         String value = word.matches("'.*'") ? word.substring(1, word.length() - 1) : word;
         if (!SAFE_VALUE.matcher(value).matches()) {
             return placeholder;

@@ -60,12 +60,12 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
             return new Result(result.end(), result.message(), finding == null ? List.of() : List.of(finding));
         }
         KernelCex cex = ((KernelInput.Calls) input).cex();
-        String need = unmetNeed(cex);
-        return need == null ? replayCalls(cex, wanted) : new Result(ReplayEnd.NOT_APPLICABLE, "needs " + need);
+        String missing = missingRequirement(cex);
+        return missing == null ? replayCalls(cex, wanted) : new Result(ReplayEnd.NOT_APPLICABLE, "needs " + missing);
     }
 
     /** A feature that a counterexample needs and this kernel lacks, or null. */
-    private @Nullable String unmetNeed(KernelCex cex) {
+    private @Nullable String missingRequirement(KernelCex cex) {
         for (Program program : cex.finding().programs()) {
             Feature missing = kernel.lacks(program);
             if (missing != null) {
@@ -83,10 +83,10 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
         if (regression != null) {
             failures.add(0, regression);
         }
-        String varied = replay.variants() == 0
+        String otherTimingsNote = replay.variants() == 0
                 ? ""
                 : "; tried " + Phrases.count(replay.variants(), "other value") + " of delay or fail-nth";
-        return failures.isEmpty() ? passed(cex, replay.exact(), varied) : new Result(ReplayEnd.DIVERGED, "", failures);
+        return failures.isEmpty() ? resultWithoutFailure(cex, replay.exact(), otherTimingsNote) : new Result(ReplayEnd.DIVERGED, "", failures);
     }
 
     /**
@@ -121,22 +121,25 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
      * Returns the result of a replay without a failure. It is a SKIP if the file records a slab leak that this kernel
      * cannot count.
      *
-     * @param varied the end of the message, which says how many other timings were tried
+     * @param otherTimingsNote the end of the message, which says how many other timings were tried
      */
-    private Result passed(KernelCex cex, Outcome outcome, String varied) {
+    private Result resultWithoutFailure(KernelCex cex, Outcome outcome, String otherTimingsNote) {
         String abandoned = outcome.abandoned();
-        // The subject of a leak is the name of the counter that grew.
-        if (!kernel.countsSlabs()
-                && LeakCounter.named(cex.finding().failure().subject(), cex.pageSize())
-                        .filter(LeakCounter::slab)
-                        .isPresent()) {
+        if (!kernel.countsSlabs() && recordsSlabLeak(cex)) {
             return new Result(ReplayEnd.NOT_APPLICABLE, NO_SLABS);
         }
         String tested = outcome.program().uses(Arg.UNCHECKED)
                 ? "no failure in this unchecked program"
                 : "every call agrees with the specification";
         return abandoned == null
-                ? new Result(ReplayEnd.COMPLETED, tested + varied)
+                ? new Result(ReplayEnd.COMPLETED, tested + otherTimingsNote)
                 : new Result(ReplayEnd.ABANDONED, abandoned);
+    }
+
+    private static boolean recordsSlabLeak(KernelCex cex) {
+        // The subject of a leak is the name of the counter that grew.
+        return LeakCounter.named(cex.finding().failure().subject(), cex.pageSize())
+                .filter(LeakCounter::slab)
+                .isPresent();
     }
 }

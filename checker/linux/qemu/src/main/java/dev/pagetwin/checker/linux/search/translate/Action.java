@@ -41,8 +41,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
     static List<Action> group(Bounds bounds, List<Op> ops, KnownOperations known) throws Untranslatable {
         List<Action> actions = new ArrayList<>();
         Machine machine = Machine.boot(bounds);
-        // The position in actions of the action that is in progress.
-        int unfinishedIndex = 0;
+        int indexOfActionInProgress = 0;
         for (int i = 0; i < ops.size(); i++) {
             Op op = ops.get(i);
             var outcome = op.apply(machine);
@@ -51,13 +50,13 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
                 throw step.impossible(KnownOperations.whySkipped(Ops.kindOf(op)));
             }
             step.requireCausable(outcome.result());
-            if (isAtRest(machine)) {
-                unfinishedIndex = actions.size();
+            if (hasNothingInProgress(machine)) {
+                indexOfActionInProgress = actions.size();
                 actions.add(step);
             } else if (Ops.kindOf(op).actor() == Actor.OBSERVATION) {
                 actions.add(step);
             } else {
-                actions.set(unfinishedIndex, actions.get(unfinishedIndex).followedBy(step));
+                actions.set(indexOfActionInProgress, actions.get(indexOfActionInProgress).followedBy(step));
             }
             machine = step.after;
         }
@@ -79,7 +78,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
     }
 
     boolean finished() {
-        return isAtRest(after);
+        return hasNothingInProgress(after);
     }
 
     String text() {
@@ -154,11 +153,14 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
     }
 
     /** Returns whether no call, swapoff, writeback or folio lock is in progress. */
-    private static boolean isAtRest(Machine machine) {
-        return !machine.swapoffRunning()
-                && !machine.mms().any(mm -> mm.call() != null)
-                && !machine.folios()
-                        .any(folio -> folio.writeback()
-                                || (folio.lock() != FolioLock.NONE && folio.lock() != FolioLock.OFFLINE));
+    private static boolean hasNothingInProgress(Machine machine) {
+        if (machine.swapoffRunning() || machine.mms().any(mm -> mm.call() != null)) {
+            return false;
+        }
+        return !machine.folios().any(folio -> folio.writeback() || isHeldByAction(folio.lock()));
+    }
+
+    private static boolean isHeldByAction(FolioLock lock) {
+        return lock != FolioLock.NONE && lock != FolioLock.OFFLINE;
     }
 }

@@ -61,12 +61,12 @@ final class ActionSteps {
     private static final Map<Class<?>, String> IMPOSSIBLE = new HashMap<>();
 
     static {
-        action(Collapse.class, Collapse.Copy.class, Collapse.Install.class);
-        action(Cow.Copy.class, Cow.Map.class);
-        action(Exit.class, Zap.class, Batch.Zap.class);
-        action(Fork.class, Fork.CopyPte.class, Batch.Fork.class, ForkCopy.class, ZeroPage.Skip.class);
-        action(Madvise.class, Zap.class, Batch.Zap.class);
-        action(
+        continuesWith(Collapse.class, Collapse.Copy.class, Collapse.Install.class);
+        continuesWith(Cow.Copy.class, Cow.Map.class);
+        continuesWith(Exit.class, Zap.class, Batch.Zap.class);
+        continuesWith(Fork.class, Fork.CopyPte.class, Batch.Fork.class, ForkCopy.class, ZeroPage.Skip.class);
+        continuesWith(Madvise.class, Zap.class, Batch.Zap.class);
+        continuesWith(
                 Migrate.Isolate.class,
                 Migrate.Unmap.class,
                 Migrate.Copy.class,
@@ -79,10 +79,10 @@ final class ActionSteps {
                 Split.class,
                 Pmd.Split.class,
                 ZeroPage.Remap.class);
-        action(Mprotect.class, Mprotect.ClearTags.class, Mprotect.ChangePte.class, Batch.Protect.class);
-        action(Mremap.class, Mremap.Clear.class, Mremap.MovePte.class, Batch.Move.class, Zap.class, Batch.Zap.class);
-        action(Munmap.class, Zap.class, Batch.Zap.class);
-        action(
+        continuesWith(Mprotect.class, Mprotect.ClearTags.class, Mprotect.ChangePte.class, Batch.Protect.class);
+        continuesWith(Mremap.class, Mremap.Clear.class, Mremap.MovePte.class, Batch.Move.class, Zap.class, Batch.Zap.class);
+        continuesWith(Munmap.class, Zap.class, Batch.Zap.class);
+        continuesWith(
                 Pageout.Isolate.class,
                 Pageout.Unmap.class,
                 Pageout.Writepage.class,
@@ -91,8 +91,8 @@ final class ActionSteps {
                 Reclaim.EndWriteback.class,
                 Reclaim.Isolate.class,
                 Reclaim.Drop.class);
-        action(Ptrace.Poke.class, Ptrace.Finish.class);
-        action(
+        continuesWith(Ptrace.Poke.class, Ptrace.Finish.class);
+        continuesWith(
                 Reclaim.AddToSwap.class,
                 Reclaim.Unmap.class,
                 Reclaim.Writeback.class,
@@ -101,7 +101,7 @@ final class ActionSteps {
                 Reclaim.Drop.class,
                 Pmd.Split.class,
                 Split.class);
-        action(
+        continuesWith(
                 Reclaim.Isolate.class,
                 Reclaim.Unmap.class,
                 Reclaim.Writeback.class,
@@ -110,8 +110,8 @@ final class ActionSteps {
                 Reclaim.Drop.class,
                 Pmd.Split.class,
                 Split.class);
-        action(Shmem.Lookup.class, SwapIn.Read.class, Shmem.SwapIn.class);
-        action(
+        continuesWith(Shmem.Lookup.class, SwapIn.Read.class, Shmem.SwapIn.class);
+        continuesWith(
                 SwapIn.Lookup.class,
                 SwapIn.Read.class,
                 LargeSwapIn.Read.class,
@@ -119,7 +119,7 @@ final class ActionSteps {
                 LargeSwapIn.Map.class,
                 Shmem.SwapIn.class,
                 WritableSwapIn.class);
-        action(Swapoff.class, Unuse.class, Shmem.Unuse.class, FreeSwap.class, Readahead.class, Swapoff.Finish.class);
+        continuesWith(Swapoff.class, Unuse.class, Shmem.Unuse.class, FreeSwap.class, Readahead.class, Swapoff.Finish.class);
 
         impossible(
                 "it needs a race between two steps of a kernel path",
@@ -155,7 +155,7 @@ final class ActionSteps {
 
     private ActionSteps() {}
 
-    private static void action(Class<? extends Op> first, Class<?>... laterSteps) {
+    private static void continuesWith(Class<? extends Op> first, Class<?>... laterSteps) {
         LATER_STEPS.put(first, List.of(laterSteps));
     }
 

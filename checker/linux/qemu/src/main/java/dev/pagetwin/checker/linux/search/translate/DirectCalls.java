@@ -45,7 +45,7 @@ record DirectCalls(Script script, Bounds bounds) {
             addMremap(remap);
             return true;
         }
-        Call call = fromTable(op);
+        Call call = scaledCallFromOpCalls(op);
         if (call == null) {
             call = forAccess(op);
         }
@@ -64,7 +64,7 @@ record DirectCalls(Script script, Bounds bounds) {
     /**
      * Returns the call that {@link OpCalls} has for a step, with its pages and granules scaled to real ones; or null.
      */
-    private @Nullable Call fromTable(Op op) {
+    private @Nullable Call scaledCallFromOpCalls(Op op) {
         Call call = OpCalls.of(op);
         if (call == null) {
             return null;
@@ -137,15 +137,15 @@ record DirectCalls(Script script, Bounds bounds) {
 
     /** Adds the calls for an mremap: an munmap of the tail if it shrinks, and an mremap if it moves or grows. */
     private void addMremap(Mremap step) throws Untranslatable {
-        int kept = Math.min(step.len(), step.size());
-        if (kept < step.len()) {
-            script.add(script.on(CallType.MUNMAP, step.mm(), Va.of(step.va().index() + kept), step.len() - kept));
+        int keptPages = Math.min(step.len(), step.size());
+        if (keptPages < step.len()) {
+            script.add(script.on(CallType.MUNMAP, step.mm(), Va.of(step.va().index() + keptPages), step.len() - keptPages));
         }
         Va to = step.to();
-        if (to != null || step.size() > kept) {
-            script.add(script.on(CallType.MREMAP, step.mm(), step.va(), kept)
+        if (to != null || step.size() > keptPages) {
+            script.add(script.on(CallType.MREMAP, step.mm(), step.va(), keptPages)
                     .with(Arg.TO, (to == null ? step.va() : to).index() * script.scale)
-                    .with(Arg.GROW, (step.size() - kept) * script.scale));
+                    .with(Arg.GROW, (step.size() - keptPages) * script.scale));
         }
     }
 

@@ -18,12 +18,13 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * The program of system calls that the {@link Translator} is building, with the evidence to look for when it runs.
+ * The program of system calls that the {@link Translator} is building, with the effects to look for when it runs.
  *
  * <p>The <em>model</em> is the specification's small machine, whose large folios, contpte blocks and PMD mappings may
  * have as few as two pages. So one page of the model stands for {@link #scale} real pages.
  */
 final class Script {
+    /** The number of real pages that stand for one page of the model. */
     final int scale;
 
     /** What the page tables must show if the kernel has really taken the steps that the program provokes. */
@@ -64,7 +65,7 @@ final class Script {
     /** A call that any process may make. */
     Call global(CallType type) {
         return Call.of(type)
-                .with(Arg.MM, processes().stream().findFirst().orElse(0))
+                .with(Arg.MM, liveProcesses().stream().findFirst().orElse(0))
                 .with(Arg.SWAP, memory.setup().get(Arg.SWAP));
     }
 
@@ -83,10 +84,7 @@ final class Script {
         memory = after;
     }
 
-    /**
-     * Records evidence to check at run time: after the call that was added last, the page tables must show the effect
-     * {@code kind} at that call's first page.
-     */
+    /** Records that after the call which was added last, the page tables must show an effect at its first page. */
     void expect(Action action, StepEffect.Kind kind) {
         evidence.add(new StepEffect(
                 action.text(), kind, calls.size(), calls.get(calls.size() - 1).va()));
@@ -99,7 +97,7 @@ final class Script {
 
     /** Appends a reclaim of the whole cgroup, which unlike {@code MADV_PAGEOUT} reaches shared and unmapped pages. */
     void reclaimAll() throws Untranslatable {
-        for (int mm : processes()) {
+        for (int mm : liveProcesses()) {
             add(Call.of(CallType.INSPECT).with(Arg.MM, mm).with(Arg.WALK, "clear_refs"));
         }
         add(global(CallType.RECLAIM).with(Arg.LEN, memory.pages()));
@@ -115,8 +113,8 @@ final class Script {
         addOnMappedRanges(Call.of(CallType.MPROTECT).with(Arg.PROT, "ro"), vma -> !vma.has(Vma.Flag.READ));
         addOnMappedRanges(Call.of(CallType.READ), vma -> true);
         addOnMappedRanges(Call.of(CallType.PAGEOUT), vma -> !vma.has(Vma.Flag.LOCKED));
-        boolean mayShare = processes().size() > 1;
-        boolean staysInSwapCache = asynchronous() && !processes().isEmpty();
+        boolean mayShare = liveProcesses().size() > 1;
+        boolean staysInSwapCache = asynchronous() && !liveProcesses().isEmpty();
         if (canReclaim && (mayShare || staysInSwapCache)) {
             reclaimAll();
         }
@@ -124,9 +122,9 @@ final class Script {
     }
 
     /** Appends a call for each mapped range, in any process, whose VMAs pass a test. */
-    private void addOnMappedRanges(Call call, Predicate<Vma> test) throws Untranslatable {
-        for (int mm : processes()) {
-            Predicate<Integer> isSelected = va -> memory.vma(mm, va).mapped() && test.test(memory.vma(mm, va));
+    private void addOnMappedRanges(Call call, Predicate<Vma> isIncluded) throws Untranslatable {
+        for (int mm : liveProcesses()) {
+            Predicate<Integer> isSelected = va -> memory.vma(mm, va).mapped() && isIncluded.test(memory.vma(mm, va));
             for (Range range : ranges(mm, memory.pages(), isSelected)) {
                 add(call.with(Arg.MM, mm).with(Arg.VA, range.va()).with(Arg.LEN, range.len()));
             }
@@ -134,10 +132,11 @@ final class Script {
     }
 
     /** The longest ranges whose pages all pass a test. */
-    static List<Range> ranges(int mm, int pages, Predicate<Integer> test) {
+    static List<Range> ranges(int mm, int pages, Predicate<Integer> isIncluded) {
         List<Range> ranges = new ArrayList<>();
-        for (int first = 0, end = 0; end <= pages; end++) {
-            if (end == pages || !test.test(end)) {
+        int first = 0;
+        for (int end = 0; end <= pages; end++) {
+            if (end == pages || !isIncluded.test(end)) {
                 if (end > first) {
                     ranges.add(new Range(mm, first, end - first));
                 }
@@ -147,7 +146,7 @@ final class Script {
         return ranges;
     }
 
-    private List<Integer> processes() {
+    private List<Integer> liveProcesses() {
         return IntStream.range(0, Memory.PROCESSES)
                 .filter(memory::alive)
                 .boxed()

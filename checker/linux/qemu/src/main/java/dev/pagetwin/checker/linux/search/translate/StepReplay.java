@@ -31,7 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  */
 public final class StepReplay {
-    /** The pages with which {@link #crowded} fills the swap device. */
+    /** The pages with which {@link #onCrowdedSwapDevice} fills the swap device. */
     private static final int FILLER_PAGES = 3;
 
     private static final String TAG_LEAK = "NoLeakedTagStorage";
@@ -62,9 +62,8 @@ public final class StepReplay {
         } catch (Untranslatable e) {
             return skip(e.getMessage());
         }
-        // The names of the properties that the counterexample breaks.
-        List<String> broken = cex.divergence().broken();
-        boolean checksLeaks = broken.stream().anyMatch(LEAKS::contains);
+        List<String> brokenProperties = cex.divergence().broken();
+        boolean checksLeaks = brokenProperties.stream().anyMatch(LEAKS::contains);
         Outcome outcome = run(runner, kernel, script.program(), checksLeaks);
         Failure failure = outcome.failure();
         if (failure != null) {
@@ -75,13 +74,12 @@ public final class StepReplay {
             return skip(abandoned);
         }
         Trace trace = outcome.trace();
-        for (StepEffect evidence : script.evidence) {
-            // Compare the page tables before and after the call.
-            if (!evidence.shownBy(trace.pageTables(evidence.call() - 1), trace.pageTables(evidence.call()))) {
-                return skip(evidence.absence());
+        for (StepEffect effect : script.evidence) {
+            if (!effect.shownBy(trace.pageTables(effect.call() - 1), trace.pageTables(effect.call()))) {
+                return skip(effect.absence());
             }
         }
-        if (broken.contains(TAG_LEAK) && !kernel.countsSlabs()) {
+        if (brokenProperties.contains(TAG_LEAK) && !kernel.countsSlabs()) {
             return skip("it needs CONFIG_SLUB_DEBUG to count saved tags");
         }
         List<String> tested = new ArrayList<>(script.caveats);
@@ -93,8 +91,9 @@ public final class StepReplay {
     private static Outcome run(Runner runner, Capabilities kernel, Program program, boolean checksLeaks) {
         Outcome outcome = checksLeaks ? runner.check(program) : runner.run(program);
         Call setup = program.setup();
-        if (outcome.failure() == null && kernel.has(Feature.LOOP) && !setup.has(Arg.ORDER) && !setup.has(Arg.HUGETLB)) {
-            Outcome crowded = runner.run(crowded(program));
+        boolean hasOnlySmallPages = !setup.has(Arg.ORDER) && !setup.has(Arg.HUGETLB);
+        if (outcome.failure() == null && kernel.has(Feature.LOOP) && hasOnlySmallPages) {
+            Outcome crowded = runner.run(onCrowdedSwapDevice(program));
             if (crowded.failure() != null) {
                 return crowded;
             }
@@ -106,7 +105,7 @@ public final class StepReplay {
      * Returns the given program, preceded by calls that fill half of a tiny swap device. The kernel frees swap slots
      * promptly only when the device is that full. Otherwise the swap cache and the slot cache hold on to them.
      */
-    private static Program crowded(Program program) {
+    private static Program onCrowdedSwapDevice(Program program) {
         int pages = program.setup().get(Arg.PAGES);
         Stream<Call> filler = Stream.of("mmap", "store data=1", "madvise.pageout")
                 .map(call -> Call.parse(call).with(Arg.VA, pages).with(Arg.LEN, FILLER_PAGES));

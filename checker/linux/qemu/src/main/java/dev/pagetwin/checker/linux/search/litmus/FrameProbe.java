@@ -1,0 +1,90 @@
+package dev.pagetwin.checker.linux.search.litmus;
+
+import java.util.function.Function;
+import dev.pagetwin.checker.linux.guest.observe.ObservedPage;
+import dev.pagetwin.checker.linux.guest.observe.PageState;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Finds the flags of a page frame that is in the page cache or the swap cache, but is not mapped, so that pagemap does
+ * not show it. {@link PageProbes} uses this class.
+ *
+ * <p>In the state of a page, {@code present} means that a PTE maps it, and {@code resident} that mincore(2) reports it
+ * as being in memory. The other flags have their names from pagemap and kpageflags.
+ *
+ * @param factsByPage returns the mutable facts of a page: the value of each fact by its name
+ */
+record FrameProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> factsByPage) {
+    /**
+     * Reads the flags of unmapped page frames, in two runs. The first run loads from each page, which maps its frame
+     * and so reveals the PFN. The load changes the flags, so the second run reads the flags of that PFN without
+     * loading.
+     */
+    void readFrames(List<ObservedPage> pages) {
+        // The flags of a hugetlb page do not tell whether it is in the file or in the pool.
+        if (pages.isEmpty() || runs.program().setup().has(Arg.HUGETLB)) {
+            return;
+        }
+        Runner runner = runs.worker().tested().runner();
+        // First run: load from each page, and observe it.
+        List<Call> loads = new ArrayList<>();
+        pages.forEach(page -> loads.addAll(List.of(page.call(CallType.LOAD), ProbeRuns.observe(page))));
+        List<ObservedPage> loaded = runs.pagesOf(runs.run(runner, loads));
+        // Second run: observe each page without a load. Arg.PFN names the frame to report if the page maps none; 0
+        // names no frame.
+        List<Call> lookups = new ArrayList<>();
+        for (ObservedPage page : loaded) {
+            int pfn = page.state().has("present") ? (int) page.frameOrSwapEntry() : 0;
+            lookups.add(ProbeRuns.observe(page).with(Arg.PFN, pfn));
+        }
+        List<ObservedPage> frames = runs.pagesOf(runs.run(runner, lookups));
+        for (int i = 0; i < frames.size(); i++) {
+            if (loaded.get(i).state().has("present") && ProbeRuns.isUnchangedInRerun(pages.get(i), frames.get(i))) {
+                addFrame(pages.get(i), loaded.get(i), frames.get(i));
+            }
+        }
+    }
+
+    /**
+     * Records the facts of a page's frame, or that it had none.
+     *
+     * @param page the page as the test's own run observed it
+     * @param loaded the page after a load has mapped it
+     * @param frame the frame that the load mapped, as it is without the load
+     */
+    private void addFrame(ObservedPage page, ObservedPage loaded, ObservedPage frame) {
+        if (wasCached(page, loaded.state(), frame.state())) {
+            factsOf(page).putAll(frame.frameFacts(/* hasFrame= */ true));
+            factsOf(page).put("node", loaded.node());
+        } else if (!page.state().has("resident")) {
+            // The load has allocated the frame, so the page had none. For a resident page the facts stay unknown.
+            factsOf(page).putAll(page.frameFacts(/* hasFrame= */ false));
+        }
+    }
+
+    /**
+     * Whether the probe's load found its frame in a cache, and did not allocate it. The parameters are explained at
+     * {@link #addFrame}.
+     */
+    private static boolean wasCached(ObservedPage page, PageState loaded, PageState frame) {
+        // mincore() reports a cached page as resident only once its contents are there. While the contents are still
+        // being read from disk, the frame is locked instead.
+        boolean residentOrBeingRead = page.state().has("resident") || frame.has("locked");
+        if (page.hasSwapEntry()) {
+            return frame.has("swapcache") && residentOrBeingRead;
+        }
+        // A shmem page that fallocate() has allocated is in the page cache, but not yet up to date.
+        boolean preallocated = frame.has("swapbacked") && !frame.has("uptodate");
+        return loaded.has("file") && (residentOrBeingRead || preallocated);
+    }
+
+    private Map<String, String> factsOf(ObservedPage page) {
+        return factsByPage.apply(page);
+    }
+}

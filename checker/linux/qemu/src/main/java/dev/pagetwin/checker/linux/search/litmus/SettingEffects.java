@@ -1,0 +1,177 @@
+package dev.pagetwin.checker.linux.search.litmus;
+
+import dev.pagetwin.checker.linux.guest.observe.EventCounts;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+
+/**
+ * Finds the settings of one program that had no effect, for {@link IdleSettings}. The settings are the arguments of the
+ * program's {@code setup} line, and {@code setup.has(arg)} means that one is not at its default.
+ *
+ * <p>Some settings are judged by the program's calls alone: {@code cpus=2} is useless if no call races. For the others,
+ * the program runs again, and the kernel's event counters are read after it: {@code zswap=yes} was useless if
+ * {@code zswpout} in {@code /proc/vmstat} has counted nothing.
+ */
+final class SettingEffects {
+    /** The calls that show that a test means to swap. */
+    private static final Set<CallType> PAGING_OUT = EnumSet.of(CallType.PAGEOUT, CallType.PROCESS_MADVISE);
+
+    private static final Set<CallType> FILLING_THE_FILE = EnumSet.of(CallType.FALLOCATE, CallType.FILE_WRITE);
+
+    /** The settings whose effect only the kernel's event counters can show. */
+    private static final List<Arg> JUDGED_BY_COUNTERS =
+            List.of(Arg.ORDER, Arg.ZSWAP, Arg.MGLRU, Arg.READAHEAD, Arg.LIMIT, Arg.SLOW_IO, Arg.IO_ERRORS);
+
+    private final Program program;
+
+    private final Call setup;
+
+    /** The ineffective settings found so far, each with the reason. */
+    private final Map<Arg, String> reasonsBySetting = new EnumMap<>(Arg.class);
+
+    SettingEffects(Program program) {
+        this.program = program;
+        this.setup = program.setup();
+    }
+
+    /**
+     * Returns the ineffective settings of this program, each with the reason.
+     *
+     * @param namesSwap whether the test names a swap device itself
+     */
+    Map<Arg, String> findIneffective(boolean namesSwap, Runner runner) {
+        checkCalls();
+        // Paging out should reach the swap device, unless zswap takes the pages or they belong to a file on a disk.
+        boolean pagesOutToDevice = hasCallOf(PAGING_OUT) && !setup.has(Arg.ZSWAP) && !setup.has(Arg.FILE);
+        boolean meansToSwap = namesSwap || pagesOutToDevice;
+        boolean needsCounters = meansToSwap || JUDGED_BY_COUNTERS.stream().anyMatch(setup::has);
+
+        if (needsCounters && !runner.run(program).crashed()) {
+            EventCounts events = new EventCounts(runner.vm());
+            // This kernel has no event counters, so nothing more can be judged.
+            if (!events.areCounted()) {
+                return reasonsBySetting;
+            }
+            checkReclaim(events, meansToSwap);
+            if (setup.has(Arg.ORDER)) {
+                int ptesPerTable = runner.vm().pageSize() / Long.BYTES;
+                int pmdOrder = Integer.numberOfTrailingZeros(ptesPerTable);
+                checkFolios(events, pmdOrder);
+            }
+        }
+        return reasonsBySetting;
+    }
+
+    /** Checks the settings that have an effect only with certain calls or other settings. */
+    private void checkCalls() {
+        for (Arg setting : List.of(Arg.FILE, Arg.ORIGIN, Arg.SEALED)) {
+            markIneffectiveUnless(
+                    setting, () -> program.calls().stream().anyMatch(SettingEffects::usesFile), "no call uses the file");
+        }
+        for (Arg setting : List.of(Arg.HANDLER, Arg.TRACKING)) {
+            markIneffectiveUnless(setting, () -> hasCallOf(Set.of(CallType.UFFD_REGISTER)), "no call is uffd.register");
+        }
+        markIneffectiveUnless(Arg.CPUS, () -> program.uses(Arg.RACE) || program.uses(Arg.ACROSS), "no call has race=");
+        markIneffectiveUnless(Arg.IO_ERRORS, () -> program.uses(Arg.FAIL_NTH), "no call has fail-nth=");
+        markIneffectiveUnless(Arg.POOL, () -> setup.has(Arg.HUGETLB), "it needs hugetlb=");
+        markIneffectiveUnless(Arg.SMALLER, () -> setup.has(Arg.ORDER), "it needs order=");
+    }
+
+    /** Whether a call maps, reads, writes or observes the program's file. */
+    static boolean usesFile(Call call) {
+        if (call.type() == CallType.MMAP) {
+            return call.is(Arg.MAP, "shared") || call.is(Arg.MAP, "private");
+        }
+        return call.type().takes(Arg.OFF) || call.type().text().startsWith("file.") || call.is(Arg.VIEW, "file");
+    }
+
+    /** Checks the settings of swap and reclaim against the kernel's counters. */
+    private void checkReclaim(EventCounts events, boolean meansToSwap) {
+        BooleanSupplier swapped = () -> events.inVmstat("pswpout", "pswpin");
+        if (meansToSwap && !swapped.getAsBoolean()) {
+            reasonsBySetting.put(Arg.SWAP, "the swap device saw no I/O" + whyNoIo(events));
+        }
+        // SLOW_IO slows only asynchronous I/O: that of a file on a disk, or of a swap device that is not in RAM.
+        boolean synchronous = setup.is(Arg.SWAP, "zram") || setup.is(Arg.SWAP, "brd") || setup.is(Arg.SWAP, "one-slot");
+        markIneffectiveUnless(
+                Arg.SLOW_IO,
+                () -> setup.has(Arg.FILE) || (!synchronous && swapped.getAsBoolean()),
+                "no I/O was asynchronous");
+        markIneffectiveUnless(Arg.IO_ERRORS, swapped, "the swap device saw no I/O");
+        markIneffectiveUnless(Arg.ZSWAP, () -> events.inVmstat("zswpout"), "zswap stored no page");
+        markIneffectiveUnless(Arg.LIMIT, events::reachedLimit, "the cgroup never reached it");
+        markIneffectiveUnless(Arg.MGLRU, () -> events.inVmstat("pgscan_anon", "pgscan_file"), "reclaim scanned no LRU list");
+        if (setup.is(Arg.READAHEAD, "cluster")) {
+            markIneffectiveUnless(Arg.READAHEAD, () -> events.inVmstat("swap_ra"), "no page was read ahead");
+        } else {
+            markIneffectiveUnless(
+                    Arg.READAHEAD, () -> events.inVmstat("pswpin", "zswpin", "swpin_zero"), "no page was swapped in");
+        }
+    }
+
+    /** Returns the end of the sentence that the swap device saw no I/O: the cause, if the counters show one. */
+    private static String whyNoIo(EventCounts events) {
+        if (events.inVmstat("swpout_zero")) {
+            return ". Linux writes no page of zeros, even with tags, so store data first";
+        }
+        return events.inVmstat("zswpout") ? ", since zswap kept the pages" : "";
+    }
+
+    /** Checks that the kernel has allocated folios of the orders that the setup enables. */
+    private void checkFolios(EventCounts events, int pmdOrder) {
+        int order = setup.get(Arg.ORDER);
+        IntPredicate wasAllocated = folioOrder -> hasAllocatedFolio(events, folioOrder, pmdOrder);
+        // The setting SMALLER also enables the orders below the given order.
+        BooleanSupplier smallerWasAllocated = () -> IntStream.range(1, order).anyMatch(wasAllocated);
+        // The kernel has the per-order counter shmem_alloc since Linux 6.11. Without it, the counters cannot tell
+        // whether a folio smaller than a PMD was allocated, so a setting that asks for one is not judged.
+        if (!events.counts(order, "shmem_alloc") && (order < pmdOrder || setup.has(Arg.SMALLER))) {
+            return;
+        }
+        // Without FILE, the program's file is shmem. A test that fills the file means the file to get the large folios.
+        if (order < pmdOrder && !setup.has(Arg.FILE) && hasCallOf(FILLING_THE_FILE)) {
+            markIneffectiveUnless(
+                    Arg.ORDER,
+                    () -> events.forOrder(order, "shmem_alloc"),
+                    "the file got no such folio. Linux applies the size to a fault, and not to fallocate or file.write");
+        }
+        markIneffectiveUnless(
+                Arg.ORDER,
+                () -> wasAllocated.test(order) || (setup.has(Arg.SMALLER) && smallerWasAllocated.getAsBoolean()),
+                "no anonymous or shmem folio had that order");
+        markIneffectiveUnless(Arg.SMALLER, smallerWasAllocated, "no large folio had a smaller order");
+    }
+
+    /** Whether the kernel has allocated a folio of an order. vmstat counts PMD-sized folios, and sysfs the others. */
+    private static boolean hasAllocatedFolio(EventCounts events, int order, int pmdOrder) {
+        if (order == pmdOrder) {
+            return events.inVmstat("thp_fault_alloc", "thp_file_alloc", "thp_collapse_alloc", "thp_zero_page_alloc");
+        }
+        return events.forOrder(order, "anon_fault_alloc", "shmem_alloc", "swpin");
+    }
+
+    /**
+     * Records a setting as ineffective, unless it is at its default or {@code hadEffect} is true. Of several reasons,
+     * the first is kept.
+     */
+    private void markIneffectiveUnless(Arg setting, BooleanSupplier hadEffect, String reason) {
+        if (setup.has(setting) && !hadEffect.getAsBoolean()) {
+            reasonsBySetting.putIfAbsent(setting, reason);
+        }
+    }
+
+    private boolean hasCallOf(Set<CallType> types) {
+        return program.calls().stream().anyMatch(call -> types.contains(call.type()));
+    }
+}
