@@ -29,7 +29,7 @@ public record ChangeResults(KernelRun run, Policy policy) {
      * @param culprit registers a change for bisection; the supplier names the patch once the bisection has run
      */
     public record Policy(boolean strict, Function<Change, Supplier<String>> culprit) {
-        public static final Policy LENIENT = new Policy(false, change -> () -> "");
+        public static final Policy LENIENT = new Policy(/* failsOnChange= */ false, change -> () -> "");
     }
 
     /** Adds the results to the run's summary, and returns the changes that no earlier search has reported. */

@@ -54,21 +54,21 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
         VmConfig baseVm = run.target().base();
         Directories.withTemporary(Directories.parent(vm.initramfs()), work -> {
             Path initramfs = ProgramBuilder.initramfs(vm, archive, work);
-            RunningProgram running = new RunningProgram(name, run.context(), /* showsOutput= */ true, System::nanoTime);
-            RunningProgram onBase = new RunningProgram(
+            RunningProgram progressOnTested = new RunningProgram(name, run.context(), /* showsOutput= */ true, System::nanoTime);
+            RunningProgram progressOnBase = new RunningProgram(
                     name + " on the base", run.context(), /* showsOutput= */ false, System::nanoTime);
             try (Runner tested = new Runner(guestWithProgram(vm, initramfs));
                     // Without a base this runner is never used, and so never boots.
                     Runner base = new Runner(guestWithProgram(baseVm == null ? vm : baseVm, initramfs))) {
-                ProgramJudgement.Kernel patched = monitored(tested, running);
-                ProgramJudgement.Kernel unpatched = baseVm == null ? null : monitored(base, onBase);
+                ProgramJudgement.Kernel patched = monitored(tested, progressOnTested);
+                ProgramJudgement.Kernel unpatched = baseVm == null ? null : monitored(base, progressOnBase);
                 addResults(ProgramJudgement.of(patched, unpatched), run);
                 run.runner().coverage().or(tested.coverage());
                 ranOnBase.or(base.coverage());
             } catch (GuestException e) {
-                TestResult ended = VerdictTable.judge(
+                TestResult guestError = VerdictTable.judge(
                         new GuestError(name, e, run.context().stop().shouldStop()));
-                run.summary().show(ended.withDetail(String.join("\n", ProgramReport.excerpt(running.output()))));
+                run.summary().show(guestError.withDetail(String.join("\n", ProgramReport.excerpt(progressOnTested.output()))));
             }
         });
         return ranOnBase;
@@ -79,21 +79,21 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
      * the program ended. It is added in three cases: there is no other result, the program has hit a limit, or an
      * excused failure has cut the program short.
      *
-     * @param listed the signatures of the failures that a kernel without a base is known to have
+     * @param knownSignatures identify the failures that a kernel without a base is known to have
      * @param accepted the user's {@code --baseline}
      */
-    List<TestResult> results(ProgramJudgement judged, Set<String> listed, Baseline accepted) {
+    List<TestResult> results(ProgramJudgement runs, Set<String> knownSignatures, Baseline accepted) {
         List<TestResult> tests = new ArrayList<>();
-        for (ProgramJudgement.Problem problem : judged.problems()) {
-            TestResult test = VerdictTable.judge(new ProgramProblem(name, problem, judged, inBase, listed));
-            // With a base, a known problem gets only a note: see addResults. Without a base it keeps its result.
-            if (!test.known() || judged.onBase() == null) {
+        for (ProgramJudgement.Problem problem : runs.problems()) {
+            TestResult test = VerdictTable.judge(new ProgramProblem(name, problem, runs, inBase, knownSignatures));
+            // With a base, a known problem gets no result, only a note in the summary.
+            if (!test.known() || runs.onBase() == null) {
                 tests.add(test);
             }
         }
-        ProgramEnd end = new ProgramEnd(name, judged.run());
+        ProgramEnd end = new ProgramEnd(name, runs.run());
         boolean allExcused = tests.stream().allMatch(test -> test.known() || accepted.accepts(test.signature()));
-        boolean cutShortByExcusedFailure = allExcused && !judged.run().hasEnded();
+        boolean cutShortByExcusedFailure = allExcused && !runs.run().hasEnded();
         if (tests.isEmpty() || end.reachedLimit() || cutShortByExcusedFailure) {
             tests.add(VerdictTable.judge(end));
         }
@@ -101,19 +101,19 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
     }
 
     /** Adds the results to a run's summary. The last of them shows the program's output. */
-    private void addResults(ProgramJudgement judged, KernelRun run) {
+    private void addResults(ProgramJudgement runs, KernelRun run) {
         KernelSummary summary = run.summary();
         List<TestResult> tests =
-                results(judged, run.listedFailures(), run.context().baseline());
+                results(runs, run.listedFailures(), run.context().baseline());
         TestResult last = tests.remove(tests.size() - 1);
         tests.forEach(summary::add);
-        ProgramReport report = new ProgramReport(name, judged);
+        ProgramReport report = new ProgramReport(name, runs);
         String ownDetail = last.detail().isEmpty() ? "" : last.detail() + "\n";
         summary.show(last.withDetail(ownDetail + String.join("\n", report.detail(writeOutput(report, run)))));
-        summary.addRulesForReview(judged.run().forReview());
-        for (ProgramJudgement.Problem problem : judged.problems()) {
+        summary.addRulesForReview(runs.run().forReview());
+        for (ProgramJudgement.Problem problem : runs.problems()) {
             if (problem.blame() == ProgramJudgement.Blame.KNOWN) {
-                summary.line(Topic.KNOWN, name + ": " + judged.publicText(problem));
+                summary.line(Topic.KNOWN, name + ": " + runs.publicText(problem));
                 summary.caveat(name + " fails on the base too");
             }
         }

@@ -10,21 +10,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The debugging aids that the user has asked for, besides the kernel log.
  *
- * @param gdb null for no stop
+ * @param gdb null without {@code --gdb}
  */
 public record DebugRequest(DebugRequest.@Nullable Gdb gdb) {
     public static final DebugRequest NONE = new DebugRequest(null);
 
     /**
-     * A stop for gdb.
+     * The option {@code --gdb}: stop the guest before a call, so that the user can attach gdb.
      *
-     * @param before a call, counted from 1; null for the failing one
-     * @param files the files and directories of the tree that get types and variables; empty for the mm files and
-     *     changed files that the program runs
+     * @param before the number of that call, counted from 1; null for the failing call
+     * @param files the source files and directories that are compiled with debug information. If empty, these are the
+     *     mm files and changed files whose code the program runs
      * @param terminal prints a line at once
      */
     public record Gdb(@Nullable Integer before, List<Path> files, Consumer<String> terminal) {
-        /** Throws {@link BadInput} unless a program of so many calls has the one to stop before. */
+        /** Throws {@link BadInput} if {@code --before} names a call that a program of this length does not have. */
         void check(int calls) {
             if (before != null && (before < 1 || before > calls)) {
                 throw new BadInput("--before: found " + before + ", expected a call from 1 to " + calls);

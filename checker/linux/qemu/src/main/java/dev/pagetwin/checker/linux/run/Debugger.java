@@ -28,8 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class Debugger {
     /**
-     * The source files of memory management. By default, each of these files gets debug information if the program runs
-     * code from it.
+     * The source files of memory management, such as {@code mm/swapfile.c} and {@code arch/arm64/kernel/mte.c}. By
+     * default, each of these files gets debug information if the program runs code from it.
      */
     private static final Pattern MM_SOURCES =
             Pattern.compile("(mm/.*|arch/arm64/(mm/.*|kernel/mte)|kernel/fork|fs/(userfaultfd|hugetlbfs/.*))\\.[cS]");
@@ -44,7 +44,7 @@ public final class Debugger {
     private final @Nullable BuiltTree built;
     private @Nullable Recorder recorder;
 
-    /** {@code built} is null for a kernel image. */
+    /** Creates a debugger. {@code built} has the debug information, and is null for a kernel image. */
     public Debugger(KernelRun run, DebugRequest request, @Nullable BuiltTree built) {
         this.run = run;
         this.request = request;
@@ -113,12 +113,11 @@ public final class Debugger {
         if (gdb == null) {
             return;
         }
-        // Throws if --before names a call that the program does not have.
         gdb.check(programs.get(programs.size() - 1).calls().size());
         Recorder logRecorder = recorder();
         // Stop before the call that --before names, or else before the failing call, or else before the first.
-        int failing = failure == null ? 1 : logRecorder.record(programs).callOf(failure);
-        int call = Objects.requireNonNullElse(gdb.before(), failing);
+        int failingCall = failure == null ? 1 : logRecorder.record(programs).callOf(failure);
+        int call = Objects.requireNonNullElse(gdb.before(), failingCall);
         List<String> commands = gdbCommands(gdb, logRecorder.functionsRunBy(programs));
         run.context().progress().at("booting for gdb", /* steps= */ 0, /* max= */ 0);
         new GdbSession(run.target().vm(), logRecorder, commands, run.context().stop())

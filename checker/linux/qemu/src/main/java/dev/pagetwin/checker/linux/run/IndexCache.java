@@ -44,17 +44,17 @@ record IndexCache(KernelRun run) {
         }
         Capabilities features = tree.features().apply(run.features());
         Campaign baseCampaign = new Campaign(vm.withChangedCode(new BitSet()), /* base= */ null, features, Patch.NONE);
-        Store store = new Store(tree.kernels().first().directory(), baseCampaign, run.summary()::reportFileError);
+        Store cache = new Store(tree.kernels().first().directory(), baseCampaign, run.summary()::reportFileError);
         // The index depends on its budget and on the counterexamples, so they are part of its name.
         String name = "index-"
                 + Digest.of(
                         budget.toString(),
                         counterexamples.stream().map(KernelInput::text).collect(Collectors.joining()));
-        Index index = store.read(name, Index.class);
+        Index index = cache.read(name, Index.class);
         if (index == null) {
             index = buildIndex(baseCampaign, base.functions(), counterexamples, budget);
             if (!run.context().stop().shouldStop()) {
-                store.write(name, index);
+                cache.write(name, index);
             }
         }
         return index;

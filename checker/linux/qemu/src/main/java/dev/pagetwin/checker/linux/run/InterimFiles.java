@@ -17,9 +17,9 @@ import java.util.TreeSet;
  */
 final class InterimFiles implements Bugs.Listener {
     private final KernelFailures failures;
-    private final Set<Path> unshrunk = new TreeSet<>();
-    private final Set<Path> shrunk = new HashSet<>();
-    private boolean writable = true;
+    private final Set<Path> unshrunkFiles = new TreeSet<>();
+    private final Set<Path> shrunkFiles = new HashSet<>();
+    private boolean hasEveryWriteSucceeded = true;
 
     InterimFiles(KernelFailures failures) {
         this.failures = failures;
@@ -28,14 +28,14 @@ final class InterimFiles implements Bugs.Listener {
     /** Writes a failure before it is shrunk. Returns the action that deletes the unshrunk files again. */
     @Override
     public Runnable save(Finding finding) {
-        write(failures.unjudged(), finding, "-unshrunk", unshrunk);
-        return () -> unshrunk.removeIf(InterimFiles::delete);
+        write(failures.unjudged(), finding, "-unshrunk", unshrunkFiles);
+        return () -> unshrunkFiles.removeIf(InterimFiles::delete);
     }
 
     @Override
     public void found(Bug bug) {
-        if (!bug.isKnown() && write(failures.of(bug), bug.finding(), "-interim", shrunk)) {
-            unshrunk.removeIf(InterimFiles::delete);
+        if (!bug.isKnown() && write(failures.of(bug), bug.finding(), "-interim", shrunkFiles)) {
+            unshrunkFiles.removeIf(InterimFiles::delete);
         }
     }
 
@@ -45,19 +45,20 @@ final class InterimFiles implements Bugs.Listener {
      * @param completed whether the search ended normally; otherwise the files of failures that were never shrunk stay
      */
     Set<Path> end(boolean completed) {
-        shrunk.removeIf(InterimFiles::delete);
-        unshrunk.removeIf(file -> completed && delete(file));
-        return unshrunk;
+        shrunkFiles.removeIf(InterimFiles::delete);
+        unshrunkFiles.removeIf(file -> completed && delete(file));
+        return unshrunkFiles;
     }
 
     /** Writes a failure, adds its file to {@code written}, and returns whether that is a new file. */
-    private boolean write(KernelFailures rules, Finding finding, String suffix, Set<Path> written) {
-        Path file = rules.path(finding, KernelFailures.name(finding) + suffix + Counterexamples.EXTENSION);
+    private boolean write(KernelFailures reporter, Finding finding, String suffix, Set<Path> written) {
+        Path file = reporter.path(finding, KernelFailures.name(finding) + suffix + Counterexamples.EXTENSION);
         // A full disk is reported once, not for every failure.
-        writable = writable && rules.write(finding, file);
-        return writable && written.add(file);
+        hasEveryWriteSucceeded = hasEveryWriteSucceeded && reporter.write(finding, file);
+        return hasEveryWriteSucceeded && written.add(file);
     }
 
+    /** Deletes a file, and returns whether it is gone. */
     private static boolean delete(Path file) {
         return file.toFile().delete() || !Files.exists(file);
     }

@@ -53,11 +53,11 @@ public final class KernelComparison implements OpenKernel {
                 kernelSummaries.put(name, runOn(name, target, tests, tables, context));
             }
         });
-        AddedColumns added = designs == null || context.stop().shouldStop()
+        AddedColumns designColumns = designs == null || context.stop().shouldStop()
                 ? AddedColumns.NONE
                 : designs.addTo(tables, tests.litmus(), context);
-        RunResult designResult = added.run();
-        List<ColumnResult> columnResults = new ArrayList<>(added.columns());
+        RunResult designResult = designColumns.run();
+        List<ColumnResult> columnResults = new ArrayList<>(designColumns.columns());
         kernelSummaries.forEach(
                 (name, kernel) -> kernel.tests().forEach(test -> columnResults.add(new ColumnResult(name, test))));
 
@@ -96,13 +96,13 @@ public final class KernelComparison implements OpenKernel {
         summary.divertTables(table -> tables.computeIfAbsent(table.test().name(), test -> new JointTable())
                 .add(name, table));
         try {
-            KernelRun.run(
+            KernelBoot.bootAndRun(
                     target,
                     guests.runner(target.vm()),
                     /* base= */ null,
                     namedContext,
                     summary,
-                    run -> tests.run(run, /* built= */ null, /* share= */ 1));
+                    run -> tests.run(run, /* built= */ null, /* progressShare= */ 1));
         } finally {
             guests.release();
         }

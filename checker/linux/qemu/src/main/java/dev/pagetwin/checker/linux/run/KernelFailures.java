@@ -32,9 +32,11 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
         return exposure.withholds(finding);
     }
 
-    /** Returns a name for a failure's file: its title, and a hash that tells programs apart without revealing them. */
+    /**
+     * Returns a name for a failure's file: the first 60 characters of its title, and a hash that tells programs apart
+     * without revealing them.
+     */
     public static String name(Finding finding) {
-        // The title is cut to 60 characters.
         return String.format(
                 Locale.ROOT,
                 "%.60s-%08x",
@@ -92,11 +94,10 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
     }
 
     /**
-     * How much a bug may reveal. A bug that the patch is shown to cause exists in no released kernel, and so reveals
-     * nothing.
+     * How much a bug may reveal about released kernels. A bug that the patch is shown to cause exists in no released
+     * kernel, and so reveals nothing.
      */
     private Exposure exposureOf(Bug bug) {
-        // isBaseCleared() means that the bug is new, and that nothing suggests that the base has it.
         boolean baseMayHaveRelatedBug = bug.isNew() && !bug.isNewAndRuledOutOnBase();
         if (bug.harmsBase() || baseMayHaveRelatedBug) {
             return Exposure.BUG_OF_BASE;
@@ -128,16 +129,15 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
         Path file = path(finding, test.name() + Counterexamples.EXTENSION);
         boolean written = write(finding, file);
         if (withheld(finding)) {
-            // Do not attach the file with withCounterexample(), since the HTML report would then copy it to a public
-            // place.
+            // Do not attach the file to the result, since the HTML report would then copy it to a public place.
             return written ? test.withDetail(Redaction.ADVICE + "\nwritten to " + file) : test;
         }
         if (!written) {
             return test.withDetail(cex(finding, file).print());
         }
-        TestResult.Location firstLine =
+        TestResult.Location firstLineOfFile =
                 new TestResult.Location(file.toString(), 1, finding.failure().title(), List.of());
-        return test.withCounterexample(file).withLocation(firstLine);
+        return test.withCounterexample(file).withLocation(firstLineOfFile);
     }
 
     private TestResult result(String name, Bug bug) {

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.linux.run.race.RaceStacks;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.guest.vm.Code;
@@ -56,34 +57,34 @@ public final class KernelReplay {
     /**
      * Replays each input, and reports which failures of the base the patch has fixed.
      *
-     * @param strict whether a recorded behaviour change fails the run if the two kernels still differ
+     * @param noFunctionalChange whether a recorded behaviour change fails the run if the two kernels still differ
      */
-    public void replay(List<KernelInput> inputs, boolean strict, Debugger debugger) {
+    public void replay(List<KernelInput> inputs, boolean noFunctionalChange, Debugger debugger) {
         OverallProgress.stage(context, /* share= */ 1);
         List<Finding> baseFailures = new ArrayList<>();
         for (int i = 0; i < inputs.size() && !context.stop().shouldStop(); i++) {
             context.progress().at("replaying", i, inputs.size());
-            baseFailures.addAll(replayInput(inputs.get(i), strict, debugger));
+            baseFailures.addAll(replayInput(inputs.get(i), noFunctionalChange, debugger));
         }
         summary.addRulesForReview(runner.forReview());
-        run.findFixed(baseFailures);
+        new FixedFailures(run).report(baseFailures);
     }
 
     /**
      * Replays and reports one input. If it passes, returns its failures on the base, which the series may have fixed.
      */
-    private List<Finding> replayInput(KernelInput input, boolean strict, Debugger debugger) {
+    private List<Finding> replayInput(KernelInput input, boolean noFunctionalChange, Debugger debugger) {
         // Measure the coverage of this input alone: an input that runs no changed code cannot show a fix.
         BitSet ranEarlier = (BitSet) runner.coverage().clone();
         runner.coverage().clear();
         Replayer.Result result = replayer.replay(input, Code.NONE);
-        BitSet changed = runner.image().changedCode();
-        boolean mayRunPatch = changed.isEmpty() || changed.intersects(runner.coverage());
+        BitSet changedCode = runner.image().changedCode();
+        boolean mayRunPatch = changedCode.isEmpty() || changedCode.intersects(runner.coverage());
         runner.coverage().or(ranEarlier);
 
         // DIVERGED means that the replay has failed.
         if (result.end() == ReplayEnd.DIVERGED) {
-            Finding failing = addFailures(input, result, debugger);
+            Finding failing = reportFailures(input, result, debugger);
             debugger.stopForGdb(failing.programs(), failing.failure());
             return List.of();
         }
@@ -94,11 +95,11 @@ public final class KernelReplay {
         }
         boolean passed = result.end() == ReplayEnd.COMPLETED;
         List<Finding> baseFailures = passed && mayRunPatch ? failuresOnBase(input) : List.of();
-        String listing = publicListing(input, baseFailures, debugger);
+        String listing = listingUnlessSensitive(input, baseFailures, debugger);
         if (passed
                 && input instanceof KernelInput.Calls calls
                 && calls.recordedFailure().kind() == Failure.Kind.CHANGE) {
-            addChange(calls, strict, listing);
+            reportBehaviourChange(calls, noFunctionalChange, listing);
         } else {
             summary.add(VerdictTable.judge(evidence).withDetail(listing));
         }
@@ -121,10 +122,10 @@ public final class KernelReplay {
      * security bug. With a base, that is so if the input fails there in a way that must be withheld. Without a base, it
      * is so if the failure that the file records is sensitive.
      */
-    private String publicListing(KernelInput input, List<Finding> baseFailures, Debugger debugger) {
+    private String listingUnlessSensitive(KernelInput input, List<Finding> baseFailures, Debugger debugger) {
         Failure recorded = input.recordedFailure();
-        boolean sensitiveElsewhere = base == null && recorded != null && recorded.sensitive();
-        if (sensitiveElsewhere || baseFailures.stream().anyMatch(finding -> Redaction.withholds(finding))) {
+        boolean recordsSensitiveFailure = base == null && recorded != null && recorded.sensitive();
+        if (recordsSensitiveFailure || baseFailures.stream().anyMatch(finding -> Redaction.withholds(finding))) {
             debugger.noteWithheld();
             return "";
         }
@@ -136,16 +137,16 @@ public final class KernelReplay {
      * they must not hide a new failure. Failures after a new failure are mostly its consequences. Returns the new
      * failure, or else the first failure.
      */
-    private Finding addFailures(KernelInput input, Replayer.Result result, Debugger debugger) {
+    private Finding reportFailures(KernelInput input, Replayer.Result result, Debugger debugger) {
         for (Finding finding : result.failures()) {
             Judgement judgement = run.judge().judge(finding, /* shrink= */ false);
             Bug bug = RaceStacks.addTo(run.asBug(judgement.finding(), judgement), runner, context.stop());
             TestResult test = debugger.annotate(run.failures().replayed(input.name(), bug), bug);
             // If the program in the file shows nothing, the replay tries other delays for its races and other values of
             // fail-nth. The failing program then differs from the file.
-            boolean varied = input instanceof KernelInput.Calls calls
+            boolean differsFromFile = input instanceof KernelInput.Calls calls
                     && !calls.cex().finding().programs().containsAll(finding.programs());
-            if (varied) {
+            if (differsFromFile) {
                 test = test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail());
             }
             run.add(bug, new FailurePages(run).explain(test, bug));
@@ -157,16 +158,16 @@ public final class KernelReplay {
     }
 
     /** Reports a file that records a behaviour change, by reading the recorded value on both kernels again. */
-    private void addChange(KernelInput.Calls input, boolean strict, String listing) {
+    private void reportBehaviourChange(KernelInput.Calls input, boolean noFunctionalChange, String listing) {
         Finding change = input.cex().finding();
         run.releaseVms();
         String patchedValue = Change.valueOn(runner.image(), change);
         String baseValue = base == null ? patchedValue : Change.valueOn(base.image(), change);
         ReplayedChange evidence = new ReplayedChange(
-                input.name(), change.failure(), patchedValue, baseValue, /* hasBase= */ base != null, strict);
+                input.name(), change.failure(), patchedValue, baseValue, /* hasBase= */ base != null, noFunctionalChange);
         TestResult test = VerdictTable.judge(evidence).withDetail(evidence.endedEarly() ? "" : listing);
         if (evidence.differs()) {
-            summary.addComparison(List.of(test), strict);
+            summary.addComparison(List.of(test), noFunctionalChange);
         } else {
             summary.add(test);
         }

@@ -44,7 +44,7 @@ public record KernelShrink(KernelRun run) {
             return;
         }
         Finding original = replayed.failures().get(0);
-        run.context().progress().at("shrinking", 0, 0);
+        run.context().progress().at("shrinking", /* steps= */ 0, /* max= */ 0);
         // With a base, the judge shrinks a failure while it finds out whether that is new.
         Judgement judgement = run.judge().judge(original, /* shrink= */ hasBase);
         Finding shrunk = judgement.finding();

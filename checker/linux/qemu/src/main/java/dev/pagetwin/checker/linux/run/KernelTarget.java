@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A kernel image to test under QEMU, with the user's options. Each command boots it through {@link KernelRun}, does its
- * work, and returns the report. For a source tree, the package {@code tree} builds the images and then describes them
- * with this record too.
+ * A kernel image to test under QEMU, with the user's options. Each command boots it through {@link KernelBoot}, does
+ * its work, and returns the report. For a source tree, the package {@code tree} builds the images and then describes
+ * them with this record too.
  *
  * @param vm the guest of the kernel under test
  * @param base the guest of the kernel without the patch under test, or null; a failure that the base has too is not new
@@ -54,7 +54,7 @@ public record KernelTarget(
                 return runOn(
                                 guests,
                                 context,
-                                run -> tests.run(run, /* built= */ null, /* share= */ 1),
+                                run -> tests.run(run, /* built= */ null, /* progressShare= */ 1),
                                 UserTests.PASSED)
                         .brief();
             }
@@ -78,7 +78,7 @@ public record KernelTarget(
         List<KernelInput> inputs = files.stream().map(KernelInputs::read).toList();
         debug.check(inputs);
         Consumer<KernelRun> command = run ->
-                new KernelReplay(run).replay(inputs, /* strict= */ false, new Debugger(run, debug, /* built= */ null));
+                new KernelReplay(run).replay(inputs, /* noFunctionalChange= */ false, new Debugger(run, debug, /* built= */ null));
         return runInNewGuests(context, command, /* passMessage= */ "").listed();
     }
 
@@ -104,7 +104,7 @@ public record KernelTarget(
     private KernelReport runOn(Guests guests, RunContext context, Consumer<KernelRun> command, String passMessage) {
         KernelSummary summary = new KernelSummary();
         try {
-            KernelRun.run(this, guests.runner(vm), /* base= */ null, context, summary, command);
+            KernelBoot.bootAndRun(this, guests.runner(vm), /* base= */ null, context, summary, command);
         } finally {
             guests.release();
         }

@@ -43,40 +43,39 @@ final class LitmusRun {
     /** The test, with only the cases that this kernel can run. */
     private final Litmus test;
 
-    private final RunnableCases runnable;
+    private final RunnableCases runnableCases;
 
     /** {@code built} is null for a kernel image. */
     LitmusRun(KernelRun run, UserTests.@Nullable Built built, Debugger debugger, Litmus parsed) {
         this.run = run;
         this.built = built;
         this.debugger = debugger;
-        this.triage = new Triage(run, /* failFast= */ true, /* needsMoreCoverage= */ executed -> false);
-        this.runnable = RunnableCases.of(
+        this.triage = new Triage(run, /* failFast= */ true);
+        this.runnableCases = RunnableCases.of(
                 parsed,
                 run.features().pageSize(),
                 testCase -> whySkipped(testCase.program(), run.features(), /* isImage= */ built == null));
-        this.test = runnable.test();
+        this.test = runnableCases.test();
     }
 
     /** Returns why this kernel cannot run the program of a case, or null if it can. */
     private static @Nullable String whySkipped(Program program, Capabilities kernel, boolean isImage) {
-        // A feature that the program needs and the kernel lacks, or null.
-        Feature missing = kernel.lacks(program);
-        if (missing == null) {
+        Feature missingFeature = kernel.lacks(program);
+        if (missingFeature == null) {
             return kernel.fitsDisk(program.setup()) ? null : "the file is too large for the guest's disk";
         }
-        String advice = isImage && missing.equals(Feature.FAIL_NTH) ? "; --tree can inject them" : "";
-        return "needs " + missing + " (pagetwin's probe: " + kernel.missing().get(missing) + ")" + advice;
+        String advice = isImage && missingFeature.equals(Feature.FAIL_NTH) ? "; --tree can inject them" : "";
+        return "needs " + missingFeature + " (pagetwin's probe: " + kernel.missing().get(missingFeature) + ")" + advice;
     }
 
     /**
      * Receives the results of one kernel's sweep, and shows its progress. Only the failures of the kernel under test
      * are judged. The failures of the base are just recorded, since the judge runs the base itself when it needs to.
      */
-    private final class Watcher implements Sweep.Listener {
+    private final class SweepListener implements Sweep.Listener {
         private final boolean watchesBase;
 
-        Watcher(boolean watchesBase) {
+        SweepListener(boolean watchesBase) {
             this.watchesBase = watchesBase;
         }
 
@@ -84,7 +83,6 @@ final class LitmusRun {
         public void take(JobResult result) {
             if (watchesBase) {
                 for (JobResult.Failed failed : result.failures()) {
-                    // ours() has the failures of the kernel that the sweep runs on, which here is the base.
                     triage.failsOnBase(
                             new Finding(failed.program(), failed.ours().get(0)));
                 }
@@ -116,26 +114,26 @@ final class LitmusRun {
      * Runs the test, and adds its results to the summary.
      *
      * @param exhaustive whether races are preempted at every instruction
-     * @param share the part of the remaining progress bar that the test takes
+     * @param progressShare the part of the remaining progress bar that the test takes
      */
-    void run(boolean exhaustive, double share) {
-        runnable.caveats().forEach(run.summary()::caveat);
+    void run(boolean exhaustive, double progressShare) {
+        runnableCases.caveats().forEach(run.summary()::caveat);
         if (test.cases().isEmpty()) {
-            run.summary().show(VerdictTable.judge(new UnmetNeeds(test.name(), runnable.skipped())));
+            run.summary().show(VerdictTable.judge(new UnmetNeeds(test.name(), runnableCases.skipped())));
             return;
         }
         int earlierResults = run.summary().tests().size();
         boolean completed = false;
         try {
-            OutcomeTable<Sweep> table = sweep(exhaustive, share);
+            OutcomeTable<Sweep> table = sweep(exhaustive, progressShare);
             completed = !run.context().stop().shouldStop();
             run.runner().coverage().or(table.tested().results().coverage());
-            new SweptTest(run, built, debugger, triage, table).addToSummary(runnable.statements());
+            new SweptTest(run, built, debugger, triage, table).addToSummary(runnableCases.statements());
         } finally {
             triage.report(completed);
         }
         annotateNewBug(earlierResults);
-        run.findFixed(triage.baseFailures());
+        new FixedFailures(run).report(triage.baseFailures());
     }
 
     /**
@@ -157,7 +155,7 @@ final class LitmusRun {
     }
 
     /** Sweeps the kernel under test, and then the base unless a failure has ended the test. */
-    private OutcomeTable<Sweep> sweep(boolean exhaustive, double share) {
+    private OutcomeTable<Sweep> sweep(boolean exhaustive, double progressShare) {
         Runner base = run.base();
         VmConfig baseVm = run.target().base();
         try (Engine engine = openEngine(run.target().vm(), run.runner(), baseVm, base)) {
@@ -165,16 +163,16 @@ final class LitmusRun {
                     run.runner(),
                     run.features(),
                     engine,
-                    new Watcher(/* watchesBase= */ false),
+                    new SweepListener(/* watchesBase= */ false),
                     /* checksLeaks= */ true);
-            OverallProgress.stage(run.context(), base == null ? share : share / 2);
+            OverallProgress.stage(run.context(), base == null ? progressShare : progressShare / 2);
             tested.run(test.cases(), exhaustive);
             if (base == null || baseVm == null || triage.endedEarly()) {
                 return new OutcomeTable<>(test, tested, /* base= */ null);
             }
-            // The base gets the other half of the share. A stage is given as a part of what remains, and (share / 2) /
-            // (1 - share / 2) equals share / (2 - share).
-            OverallProgress.stage(run.context(), share / (2 - share));
+            // The base gets the other half of the share, which must be given as a part of what now remains of the bar:
+            // (s / 2) / (1 - s / 2) = s / (2 - s).
+            OverallProgress.stage(run.context(), progressShare / (2 - progressShare));
             return new OutcomeTable<>(test, tested, sweepBase(baseVm, base, tested, exhaustive));
         }
     }
@@ -183,7 +181,7 @@ final class LitmusRun {
     private Sweep sweepBase(VmConfig vm, Runner base, Sweep tested, boolean exhaustive) {
         try (Engine engine = withDiskCache(vm, openEngine(vm, base, /* baseVm= */ null, /* base= */ null))) {
             Sweep unpatched = new Sweep(
-                    base, run.features(), engine, new Watcher(/* watchesBase= */ true), /* checksLeaks= */ false);
+                    base, run.features(), engine, new SweepListener(/* watchesBase= */ true), /* checksLeaks= */ false);
             unpatched.run(test.cases(), exhaustive);
             if (!exhaustive) {
                 // Each sweep has tried only a sample of the preemption points, and may have missed an outcome by
@@ -205,8 +203,8 @@ final class LitmusRun {
     private Engine withDiskCache(VmConfig base, Engine engine) {
         // The campaign is the key of the cache. It describes the base alone, with the code that the patch changes in
         // it.
-        Patch oldCode = new Patch(Code.NONE, Code.NONE, Code.of(base.changedCode()));
-        Campaign campaign = new Campaign(base, /* base= */ null, run.features(), oldCode);
+        Patch changedCodeOfBase = new Patch(Code.NONE, Code.NONE, Code.of(base.changedCode()));
+        Campaign campaign = new Campaign(base, /* base= */ null, run.features(), changedCodeOfBase);
         Store store = new Store(Directories.parent(base.image()), campaign, run.summary()::reportFileError);
         return new Journal(store, engine, run.context().stop());
     }

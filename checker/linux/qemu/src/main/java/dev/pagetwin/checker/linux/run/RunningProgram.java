@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
  * output.
  */
 final class RunningProgram {
-    /** A shorter run has its output in the report soon enough. */
-    private static final Duration QUIET = Duration.ofSeconds(1);
+    /** The output of a run that is shorter than this is shown only in the report. */
+    private static final Duration DELAY_BEFORE_OUTPUT = Duration.ofSeconds(1);
 
     private final String name;
     private final RunContext context;
@@ -36,24 +36,24 @@ final class RunningProgram {
 
     /**
      * Returns the watcher of one run. A program runs several times, with different start times that vary its timing.
-     * {@code start} numbers those runs from 0.
+     * {@code runIndex} numbers those runs from 0.
      */
-    ProgramMonitor.Watcher at(int start) {
-        long began = nanoTime.getAsLong();
+    ProgramMonitor.Watcher at(int runIndex) {
+        long startNanos = nanoTime.getAsLong();
         return new ProgramMonitor.Watcher() {
             @Override
             public boolean goesOn(long instructions) {
-                String activity = name + ", start time " + (start + 1) + ", " + instructions / 1_000_000
+                String activity = name + ", start time " + (runIndex + 1) + ", " + instructions / 1_000_000
                         + " million instructions";
-                context.progress().at(activity, 0, 0);
+                context.progress().at(activity, /* steps= */ 0, /* max= */ 0);
                 return !context.stop().shouldStop();
             }
 
             @Override
             public void printed(String text) {
-                if (start == 0 && showsOutput) {
+                if (runIndex == 0 && showsOutput) {
                     output.append(text);
-                    if (nanoTime.getAsLong() - began >= QUIET.toNanos()) {
+                    if (nanoTime.getAsLong() - startNanos >= DELAY_BEFORE_OUTPUT.toNanos()) {
                         showWholeLines();
                     }
                 }

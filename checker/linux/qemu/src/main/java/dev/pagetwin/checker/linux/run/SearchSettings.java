@@ -37,18 +37,15 @@ public record SearchSettings(
 
     /** Returns an engine on the cluster, or else one that uses the VMs of {@code kernels} in this process. */
     Engine engine(Campaign campaign, Kernels kernels, RunContext context) {
-        return engine(campaign, kernels, 0, context);
+        return engine(campaign, kernels, /* singleThreadedSteps= */ 0, context);
     }
 
-    /**
-     * Returns an engine like the method above. In this process, it uses a single thread for its first
-     * {@code stepsAlone} steps.
-     */
-    Engine engine(Campaign campaign, Kernels kernels, long stepsAlone, RunContext context) {
+    /** Like the method above, but an engine in this process uses only one thread for its first steps. */
+    Engine engine(Campaign campaign, Kernels kernels, long singleThreadedSteps, RunContext context) {
         Cluster remote = cluster;
         int threads = threads(context);
         return remote == null
-                ? new Engine.Threads(kernels, threads, stepsAlone, context.stop())
+                ? new Engine.Threads(kernels, threads, singleThreadedSteps, context.stop())
                 : new ClusterEngine(remote, threads, campaign, cache, mirror, context.stop());
     }
 
@@ -64,6 +61,6 @@ public record SearchSettings(
 
     /** These settings without {@code --resume}. */
     public SearchSettings unsaved() {
-        return new SearchSettings(cache, mirror, seeded, strategies, null, cluster, rerun);
+        return new SearchSettings(cache, mirror, seeded, strategies, /* resume= */ null, cluster, rerun);
     }
 }

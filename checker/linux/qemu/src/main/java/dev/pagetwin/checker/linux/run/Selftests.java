@@ -20,7 +20,11 @@ import java.util.stream.Collectors;
  * series causes it.
  */
 public final class Selftests {
+    /** Matches a directory of another architecture in a path, such as {@code /x86_64/}. */
     private static final Pattern OTHER_ARCHITECTURE = Pattern.compile("/(x86|powerpc|riscv|s390|sparc|loongarch)\\w*/");
+
+    /** A source file or script among the selftests, such as {@code tools/testing/selftests/mm/cow.c}. */
+    private static final String TEST_SOURCE = UserProgram.SELFTESTS + ".*\\.([chS]|sh|py)";
 
     /** Matches a compile error about a library, tool or generated file that pagetwin's build lacks. */
     private static final Pattern MISSING_DEPENDENCY =
@@ -59,8 +63,8 @@ public final class Selftests {
         Selftests selftests = new Selftests(series, build, summary);
         Set<Path> namedFiles = named.stream().map(UserProgram::file).collect(Collectors.toSet());
         for (Series.FileChange change : series.changes()) {
-            // A source file or script among the selftests. A file that the series deletes has no text afterwards.
-            boolean isTestCode = change.path().matches(UserProgram.SELFTESTS + ".*\\.([chS]|sh|py)")
+            // A file that the series deletes has no text afterwards.
+            boolean isTestCode = change.path().matches(TEST_SOURCE)
                     && !change.after().isEmpty();
             if (isTestCode && !namedFiles.contains(Path.of(change.path()))) {
                 selftests.add(new UserProgram(Path.of(change.path()), List.of(), tree), change);

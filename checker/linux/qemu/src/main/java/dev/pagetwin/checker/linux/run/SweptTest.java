@@ -1,16 +1,14 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.linux.run.race.RaceSourceLines;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.LitmusReport;
-import dev.pagetwin.checker.linux.search.PreemptionPoints;
 import dev.pagetwin.checker.linux.search.litmus.IdleSettings;
 import dev.pagetwin.checker.linux.search.litmus.Sweep;
-import dev.pagetwin.checker.linux.search.state.Race;
-import dev.pagetwin.checker.linux.series.coverage.Stacks;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
 import dev.pagetwin.checker.linux.triage.debug.Recording;
@@ -22,7 +20,6 @@ import dev.pagetwin.checker.litmus.ClaimCheck;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.OutcomeTable;
 import dev.pagetwin.checker.litmus.UnmetClaim;
-import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.verdict.LitmusEvidence;
 import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.OpenClaim;
@@ -30,15 +27,17 @@ import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.Outcomes;
 import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Turns the outcomes of a litmus test into test results, after {@link LitmusRun} has run all its cases. There is one
- * result with the table of outcomes, one for each claim of the test that was not met (a claim says that an outcome must
- * or must not occur), and one if the patch changes the outcomes. Some programs are run again, for their kernel log and
- * for the source lines at which a race switches threads.
+ * Turns the outcomes of a litmus test into test results, after {@link LitmusRun} has run all its cases. It adds:
+ *
+ * <ol>
+ *   <li>one result with the table of outcomes and the kernel log;
+ *   <li>one result for each unmet claim, where a claim says that an outcome must or must not occur; and
+ *   <li>one result if the patch changes the outcomes.
+ * </ol>
  *
  * <p>If any run may show a security bug of a released kernel, the report must not tell which case has it. The table
  * then goes to a private file, and other details are left out.
@@ -49,27 +48,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 record SweptTest(
         KernelRun run, UserTests.@Nullable Built built, Debugger debugger, Triage triage, OutcomeTable<Sweep> table) {
-    /** The source lines before and after a preemption, if neither is known. */
-    private static final List<String> UNKNOWN_LINES = List.of("", "");
 
-    /** How many memory accesses on either side of a preemption are searched for an access in mm's own code. */
-    private static final int ACCESSES_NEAR = 400;
-
-    /** Adds the test's results. {@code skipped} says which cases have not run. */
-    void addToSummary(List<String> skipped) {
+    /** Adds the test's results. {@code skippedCases} has a sentence for each group of cases that has not run. */
+    void addToSummary(List<String> skippedCases) {
         KernelSummary summary = run.summary();
-        if (!hidesCounts()) {
+        if (!mustHideRunCounts()) {
             summary.addCounters(table.tested().results().statistics());
         }
         report().addCaveats(summary);
         Bug bug = triage.newBug();
-        List<TestResult> claims = judgeUnmetClaims();
-        TestResult verdict = bug == null ? verdictByOutcomes(claims) : verdictByBug(bug);
-        TestResult detailed = verdict.withDetail(String.join("\n", detail(bug, skipped)));
+        List<TestResult> unmetClaims = judgeUnmetClaims();
+        TestResult verdict = bug == null ? verdictByOutcomes(unmetClaims) : verdictByBug(bug);
+        TestResult detailed = verdict.withDetail(String.join("\n", detail(bug, skippedCases)));
         boolean attachesTable = summary.showsTables() && !triage.withholdsAny();
         summary.show(attachesTable ? detailed.withOutcomes(table.forReports()) : detailed);
         // A new bug ends the runs early, so after a new bug only the claims that have definitely failed are reported.
-        for (TestResult claim : claims) {
+        for (TestResult claim : unmetClaims) {
             if (bug == null || claim.isNewFailure()) {
                 summary.add(claim);
             }
@@ -93,21 +87,14 @@ record SweptTest(
         return results;
     }
 
-    /**
-     * Whether the numbers of runs must be left out. A line {@code any} in a test stands for every call, in a fixed
-     * order. So the number of runs before a possible security bug would tell which call has it.
-     */
-    private boolean hidesCounts() {
-        return test().hasAny() && triage.withholdsAny();
-    }
-
-    private LitmusReport report() {
-        UserTests.Built tree = built;
-        return new LitmusReport(table, !triage.endedEarly(), tree == null ? null : tree.coverage());
-    }
-
-    private Litmus test() {
-        return table.test();
+    /** The result of a test whose runs have met no new bug. */
+    private TestResult verdictByOutcomes(List<TestResult> unmetClaims) {
+        return LitmusVerdicts.judge(new Outcomes(
+                table,
+                unmetClaims,
+                table.tested().results().runs(),
+                triage.endedEarly(),
+                LitmusEvidence.ModelLimits.NONE));
     }
 
     /** The failed result of a test in which a run has met a new bug. */
@@ -116,26 +103,10 @@ record SweptTest(
         return VerdictTable.judge(new BugInLitmusTest(test().name(), bug, signature));
     }
 
-    /** Reports whether the patched and the unpatched kernel have different outcomes. */
-    private void addComparison() {
-        UserTests.Built tree = built;
-        boolean strict = tree != null && tree.kernels().noFunctionalChange();
-        String change = table.change();
-        List<TestResult> changes = new ArrayList<>();
-        if (!change.isEmpty()) {
-            changes.add(VerdictTable.judge(new BehaviourChange(
-                    "behaviour of " + test().name(),
-                    test().name() + ": " + change,
-                    "behaviour change in " + test().fileName(),
-                    strict)));
-        }
-        run.summary().addComparison(changes, strict);
-    }
-
     /**
      * The lines below the test's verdict: the outcomes, what was tested, the races of a new bug, and the kernel log.
      */
-    private List<String> detail(@Nullable Bug bug, List<String> skipped) {
+    private List<String> detail(@Nullable Bug bug, List<String> skippedCases) {
         List<String> lines = new ArrayList<>();
         if (triage.withholdsAny()) {
             lines.addAll(test().questionLines());
@@ -144,13 +115,16 @@ record SweptTest(
             lines.addAll(run.summary().present(table));
             ClaimCheck.witnessesIn(table).forEach(witness -> lines.addAll(Wrap.words("  - ", witness)));
         }
-        List<String> whatWasTested = hidesCounts() ? skipped : report().extent(skipped, ineffectiveSettings());
+        List<String> whatWasTested = mustHideRunCounts() ? skippedCases : report().extent(skippedCases, ineffectiveSettings());
         for (String statement : whatWasTested) {
             lines.addAll(Wrap.words("  - ", statement));
         }
         if (bug != null && !run.failures().of(bug).withheld(bug.finding())) {
             Finding finding = bug.finding();
-            lines.addAll(KernelCexText.races(finding, index -> accessesAroundSwitch(finding.program(), index)));
+            UserTests.Built tree = built;
+            RaceSourceLines sourceLines =
+                    new RaceSourceLines(run.runner(), tree == null ? null : tree.kernels().stacks());
+            lines.addAll(KernelCexText.races(finding, index -> sourceLines.aroundPreemption(finding.program(), index)));
         }
         if (triage.withholdsAny()) {
             debugger.noteWithheld();
@@ -193,50 +167,36 @@ record SweptTest(
         return Recording.messagesOf(recordings);
     }
 
-    /**
-     * For the racing call at {@code index}, returns two source lines: its last access to shared memory before it is
-     * preempted, and its first one afterwards. An unknown line is empty.
-     */
-    private List<String> accessesAroundSwitch(Program program, int index) {
+    /** Reports whether the patched and the unpatched kernel have different outcomes. */
+    private void addComparison() {
         UserTests.Built tree = built;
-        if (tree == null) {
-            return UNKNOWN_LINES;
+        boolean strict = tree != null && tree.kernels().noFunctionalChange();
+        String change = table.change();
+        List<TestResult> changes = new ArrayList<>();
+        if (!change.isEmpty()) {
+            changes.add(VerdictTable.judge(new BehaviourChange(
+                    "behaviour of " + test().name(),
+                    test().name() + ": " + change,
+                    "behaviour change in " + test().fileName(),
+                    strict)));
         }
-        // The accesses are recorded while the call runs alone. The racing thread must exist in that run too, since
-        // creating it changes which pages are free. Race.FIRST_RACE has the calls that create it.
-        Program threaded = new Program(program.setup(), Race.FIRST_RACE).then(program.calls());
-        PreemptionPoints points = PreemptionPoints.of(run.runner(), threaded, index + Race.FIRST_RACE.size());
-        int delay = program.calls().get(index).get(Arg.DELAY);
-        if (points == null) {
-            return UNKNOWN_LINES;
-        }
-        // The accesses are keyed by the delay at which they happen. The recording may have ended before the delay of
-        // this race.
-        if (!points.complete() && points.accesses().higherKey(delay) == null) {
-            return UNKNOWN_LINES;
-        }
-        List<Integer> before = new ArrayList<>();
-        List<Integer> after = new ArrayList<>();
-        points.accesses().headMap(delay, /* inclusive= */ true).values().forEach(before::addAll);
-        points.accesses().tailMap(delay, /* inclusive= */ false).values().forEach(after::addAll);
-        // Both lists must start with the access that is nearest to the preemption.
-        Collections.reverse(before);
-        Stacks stacks = tree.kernels().stacks();
-        return List.of(nearestInMm(stacks, before), nearestInMm(stacks, after));
+        run.summary().addComparison(changes, strict);
     }
 
-    private static String nearestInMm(Stacks stacks, List<Integer> accesses) {
-        return stacks.firstPlaceInMmOrFs(
-                accesses.stream().distinct().limit(ACCESSES_NEAR).toList());
+    /**
+     * Whether the numbers of runs must be left out. A line {@code any} in a test stands for every call, in a fixed
+     * order. So the number of runs before a possible security bug would tell which call has it.
+     */
+    private boolean mustHideRunCounts() {
+        return test().hasAny() && triage.withholdsAny();
     }
 
-    /** The result of a test whose runs have met no new bug. */
-    private TestResult verdictByOutcomes(List<TestResult> unmetClaims) {
-        return LitmusVerdicts.judge(new Outcomes(
-                table,
-                unmetClaims,
-                table.tested().results().runs(),
-                triage.endedEarly(),
-                LitmusEvidence.ModelLimits.NONE));
+    private LitmusReport report() {
+        UserTests.Built tree = built;
+        return new LitmusReport(table, !triage.endedEarly(), tree == null ? null : tree.coverage());
+    }
+
+    private Litmus test() {
+        return table.test();
     }
 }

@@ -107,13 +107,13 @@ public record UserTests(
 
     /**
      * Runs the litmus tests, and then the programs. {@code built} is null for a kernel image. The tests take
-     * {@code share} of the remaining progress.
+     * {@code progressShare} of the remaining progress.
      */
-    public void run(KernelRun run, @Nullable Built built, double share) {
+    public void run(KernelRun run, @Nullable Built built, double progressShare) {
         Debugger debugger = new Debugger(run, DebugRequest.NONE, built == null ? null : built.kernels());
         for (int i = 0; i < litmus.size() && !run.context().stop().shouldStop(); i++) {
             int testsLeft = litmus.size() - i;
-            new LitmusRun(run, built, debugger, litmus.get(i)).run(exhaustive, share / testsLeft);
+            new LitmusRun(run, built, debugger, litmus.get(i)).run(exhaustive, progressShare / testsLeft);
         }
         if (built != null && !compiled.isEmpty()) {
             String config = Directories.text(built.kernels().patched().config());

@@ -65,10 +65,7 @@ public sealed interface ComparisonEvidence extends Evidence {
         }
     }
 
-    /**
-     * A confirmed difference between base and patch that the specification allows. {@code strict} is true if the user
-     * has given {@code --no-functional-change}.
-     */
+    /** A confirmed difference between base and patch that the specification allows. */
     record BehaviourChange(String test, String difference, String signature, boolean strict)
             implements ComparisonEvidence {
 

@@ -26,19 +26,17 @@ public sealed interface ExtentEvidence extends Evidence {
             implements ExtentEvidence {
         static final int MIN_TESTS = 100;
 
-        public static SearchExtent of(Corpus corpus, List<Scheduler.Row> rows) {
-            // The corpus holds the transitions, each one call in one state. A row has the counts of one search
-            // strategy.
+        public static SearchExtent of(Corpus corpus, List<Scheduler.Row> strategyRows) {
             Statistics counts = corpus.total().statistics();
             List<Transition> transitions = corpus.transitions();
-            long abandoned = transitions.stream()
+            long abandonedTransitions = transitions.stream()
                     .filter(transition -> transition.result() == Transition.Result.ABANDONED)
                     .count();
-            return new SearchExtent(
-                    rows.stream().mapToLong(Scheduler.Row::run).sum() - abandoned,
-                    transitions.size() + counts.get(Counter.RANDOM_PROGRAMS),
-                    abandoned + counts.sum(CounterGroup.ABANDONED),
-                    rows.stream().allMatch(row -> row.strategy() == Strategy.REPLAY));
+            long testsRun = strategyRows.stream().mapToLong(Scheduler.Row::run).sum();
+            long programs = transitions.size() + counts.get(Counter.RANDOM_PROGRAMS);
+            long abandonedPrograms = abandonedTransitions + counts.sum(CounterGroup.ABANDONED);
+            boolean onlyReplays = strategyRows.stream().allMatch(row -> row.strategy() == Strategy.REPLAY);
+            return new SearchExtent(testsRun - abandonedTransitions, programs, abandonedPrograms, onlyReplays);
         }
 
         boolean hasTooFewTests() {
@@ -78,7 +76,6 @@ public sealed interface ExtentEvidence extends Evidence {
     /** The changed lines that have run, and the share that the user requires. */
     record LineCoverage(CoverageGate gate, CoverageReport report) implements ExtentEvidence {
         boolean fallsShort() {
-            // shortfall() says why the coverage is too low, or returns null if it is enough.
             return gate.whyTooLow(report) != null;
         }
 

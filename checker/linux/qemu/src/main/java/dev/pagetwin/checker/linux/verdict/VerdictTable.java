@@ -43,23 +43,15 @@ import java.util.List;
 
 /**
  * Decides the verdict of each observation ({@link Evidence}) of a run on a kernel. No other class chooses a verdict.
+ * {@code checker/linux/docs/verdicts.md} shows the same rows to users.
  *
- * <p>A row reads {@code when(kind, condition in words, predicate).then(verdict, reason)}. The first row that matches
- * decides. The last row of each kind has no condition, and is written {@code otherwise}, or {@code always} if the kind
- * has no other row. {@code thenKnown} marks a failure that is reported, but does not fail the run. A run has the worst
- * verdict of its results. {@code checker/linux/docs/verdicts.md} shows the same rows.
+ * <p>A row reads {@code when(class of evidence, condition in words, predicate).then(verdict, reason)}. The first row
+ * that matches decides. The last row of each class has no condition, and is written {@code otherwise}, or
+ * {@code always} if the class has no other row. {@code thenKnown} marks a failure that is reported, but does not fail
+ * the run. A run has the worst verdict of its results.
  *
- * <p>The <i>kind</i> of a row is the class of the observation. The rows use these words:
- *
- * <ul>
- *   <li>The <i>series</i> is the patches under test, and the <i>base</i> is the kernel without them.
- *   <li>A <i>baseline</i> is a file that lists known failures.
- *   <li>A <i>probe</i> is a program that tests whether the kernel has a feature.
- *   <li><i>Triage</i> repeats a failure, shrinks it, and decides whether the series is to blame.
- *   <li>The <i>oracles</i> are pagetwin's checks of every run, such as for crashes, leaks and wrong values.
- *   <li>The <i>model</i> is pagetwin's Java implementation of memory management. A <i>listed limit</i> is a documented
- *       way in which the model differs from Linux.
- * </ul>
+ * <p>In the rows, the <i>base</i> is the kernel without the patch series under test, a <i>baseline</i> is a file that
+ * lists known failures, and a <i>probe</i> is a program that tests whether the kernel has a feature.
  */
 public final class VerdictTable {
     static final List<VerdictRow> ROWS = List.of(
@@ -96,7 +88,8 @@ public final class VerdictTable {
             always(BugInLitmusTest.class).then(FAIL, "The oracles apply whatever the test claims."),
             always(FailureWithoutBase.class).then(INCONCLUSIVE, "The failure may be older than the series."),
             always(FixedFailure.class).then(PASS, "Only the base fails."),
-            // Differences from the base or from the model
+            // Differences from the base, or from pagetwin's model. A limit is a documented difference between the model
+            // and Linux.
             when(LostFeature.class, "a call of the probe fails", LostFeature::callFails)
                     .then(FAIL, "The tests that need the feature would only be skipped."),
             otherwise(LostFeature.class).then(INCONCLUSIVE, "A call that now does nothing may be a new policy."),

@@ -66,8 +66,8 @@ class PatchVerdictTest {
 
     @Test
     void aRaceCannotShowAFix() {
-        assertThat(KernelRun.canShowFix(crash())).isTrue();
-        assertThat(KernelRun.canShowFix(
+        assertThat(FixedFailures.canShowFix(crash())).isTrue();
+        assertThat(FixedFailures.canShowFix(
                         new Finding(Program.parse("setup\nmmap\nstore race=1\nload"), crash().failure())))
                 .isFalse();
     }

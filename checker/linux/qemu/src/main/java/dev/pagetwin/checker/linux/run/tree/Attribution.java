@@ -28,15 +28,13 @@ import java.util.function.BiFunction;
  * a difference from the unpatched kernel that the specification allows.)
  *
  * <ol>
- *   <li>During the searches, {@link Blame} and {@link ChangeBlame} register a {@link Question} for each test result to
- *       explain.
+ *   <li>During the searches, {@link Blame} and {@link ChangeBlame} {@link #ask register} a {@link Question} for each
+ *       test result to explain.
  *   <li>Bisection needs further kernel builds, so it waits until the verdict is known. Then {@link #answer} builds and
- *       boots kernels from the middle of the series. Each of these kernels is tested for all questions that it can help
- *       to answer.
- *   <li>The culprit of each question is added to its test result.
+ *       boots kernels from the middle of the series. Version N is the kernel with the first N patches applied. Each
+ *       version is tested for all results whose bisection can use it.
+ *   <li>The culprit is added to each test result.
  * </ol>
- *
- * <p>A "version" is the kernel with the first N patches of the series applied, and is given as N.
  */
 final class Attribution {
     /**
@@ -44,29 +42,28 @@ final class Attribution {
      * only while bisection has built fewer than this many kernels in all. A few more builds would cost as much as the
      * whole search.
      */
-    private static final int BUILDS_FOR_CHANGES = 1;
+    private static final int MAX_BUILDS_FOR_CHANGES = 1;
 
     private final RunContext context;
-    private final Map<Key, Question> questionsByTest = new HashMap<>();
+    private final Map<TestKey, Question> queriesByTest = new HashMap<>();
 
     /** The lines about the bisection, for the complete report. */
     private final List<KernelReport.Note> notes = new ArrayList<>();
 
-    /** The number of kernels that bisection has built so far. */
-    private int builds;
+    private int kernelsBuilt;
 
     /**
      * Identifies a test result. The name alone would be ambiguous, since all failures of a replayed file are named
      * after that file.
      */
-    private record Key(String test, String message) {
-        static Key of(TestResult result) {
-            return new Key(result.name(), result.message());
+    private record TestKey(String test, String message) {
+        static TestKey of(TestResult result) {
+            return new TestKey(result.name(), result.message());
         }
     }
 
     /**
-     * The question which patch causes one test result.
+     * A test result whose culprit is sought.
      *
      * @param session the session that found the result; the symptom shows with the kernel config of this session
      * @param symptom tests whether a kernel shows the result
@@ -87,95 +84,93 @@ final class Attribution {
         this.context = context;
     }
 
-    /** Registers a question about the result with this name and message, unless that result has one already. */
-    void ask(String test, String message, Question question) {
-        questionsByTest.putIfAbsent(new Key(test, message), question);
+    /** Registers the result with this name and message for bisection, unless it is registered already. */
+    void ask(String test, String message, Question query) {
+        queriesByTest.putIfAbsent(new TestKey(test, message), query);
     }
 
     /**
-     * Bisects for each question, failures first, and returns the report with the culprits added. An interrupt or a
+     * Bisects for each query, failures first, and returns the report with the culprits added. An interrupt or a
      * failed build makes the answers less precise, but never changes the verdict.
      */
     KernelReport answer(KernelReport report) {
         List<Question> failures = new ArrayList<>();
         List<Question> changes = new ArrayList<>();
         for (TestResult test : report.tests()) {
-            Question question = questionsByTest.get(Key.of(test));
-            if (question != null) {
+            Question query = queriesByTest.get(TestKey.of(test));
+            if (query != null) {
                 List<Question> group = test.isNewFailure() || test.isInconclusive() ? failures : changes;
-                group.add(question);
+                group.add(query);
             }
         }
-        List<Question> questions = new ArrayList<>(failures);
-        questions.addAll(changes);
-        for (Question question : questions) {
-            while (deservesBuild(question, failures.contains(question))) {
-                if (builds == 0) {
+        List<Question> queries = new ArrayList<>(failures);
+        queries.addAll(changes);
+        for (Question query : queries) {
+            while (deservesBuild(query, failures.contains(query))) {
+                if (kernelsBuilt == 0) {
                     // Show the verdict before the first build, which keeps the user waiting.
                     context.progress().decided(report.listed().lastLine());
                 }
-                testNextVersion(question, questions);
+                testNextVersion(query, queries);
             }
         }
         return report.explained(this::withCulprit, notes);
     }
 
-    /** Whether to build another kernel for a question. Only the bisection of a failure is always completed. */
-    private boolean deservesBuild(Question question, boolean isFailure) {
-        Bisection bisection = question.bisection();
-        // next() is the version to test next. It is empty once the bisection is over.
+    /** Whether to build another kernel for a query. Only the bisection of a failure is always completed. */
+    private boolean deservesBuild(Question query, boolean isFailure) {
+        Bisection bisection = query.bisection();
         if (context.stop().shouldStop() || bisection.nextVersionToTest().isEmpty()) {
             return false;
         }
         boolean hasSingleSuspect = bisection.suspects().size() == 1;
-        return isFailure || (builds < BUILDS_FOR_CHANGES && !hasSingleSuspect);
+        return isFailure || (kernelsBuilt < MAX_BUILDS_FOR_CHANGES && !hasSingleSuspect);
     }
 
     /**
-     * Builds the version that the {@code leading} question needs next, and tests it for all questions that can use it.
+     * Builds the version that the {@code leading} query needs next, and tests it for all queries that can use it.
      */
-    private void testNextVersion(Question leading, List<Question> questions) {
+    private void testNextVersion(Question leading, List<Question> queries) {
         int version = leading.bisection().nextVersionToTest().orElseThrow();
-        List<Question> servedQuestions = questions.stream()
-                .filter(question -> question.target().equals(leading.target())
-                        && question.bisection().isWorthTesting(version))
+        List<Question> servedQueries = queries.stream()
+                .filter(query -> query.target().equals(leading.target())
+                        && query.bisection().isWorthTesting(version))
                 .toList();
         Series series = leading.session().series();
         String name = "patch " + version + "/" + series.patches().size();
-        builds++;
+        kernelsBuilt++;
         notes.add(new KernelReport.Note(Topic.BUILD, "bisected at " + name, KernelReport.Relevance.DETAIL));
         Progress progress = OverallProgress.unmeasured(context, "bisecting at " + name);
         try (KernelBuilder builder = leading.target().builder(context.withProgress(progress));
                 Guests guests = new Guests()) {
-            // after() is the source tree once that patch is applied.
             Build build =
                     builder.build(series, series.patches().get(version - 1).after());
             progress.at("testing", /* steps= */ 0, /* max= */ 0);
-            for (Question question : servedQuestions) {
-                testVersion(question, version, guests.runner(question.session().vm(build)));
+            for (Question query : servedQueries) {
+                testVersion(query, version, guests.runner(query.session().vm(build)));
             }
         } catch (BadInput | Unsupported e) {
-            servedQuestions.forEach(question -> skipVersion(question, version, e));
+            servedQueries.forEach(query -> skipVersion(query, version, e));
         }
     }
 
-    /** Tests whether one version shows the symptom of a question, and tells the bisection. */
-    private void testVersion(Question question, int version, Runner kernel) {
+    /** Tests whether one version shows the symptom of a query, and tells the bisection. */
+    private void testVersion(Question query, int version, Runner kernel) {
         try (kernel) {
             if (!context.stop().shouldStop()) {
-                Mark mark = question.symptom().on(kernel);
-                question.bisection().mark(version, mark);
+                Mark mark = query.symptom().on(kernel);
+                query.bisection().mark(version, mark);
             }
         } catch (Runner.Crash | GuestException | BadInput e) {
-            skipVersion(question, version, e);
+            skipVersion(query, version, e);
         }
     }
 
     /** Marks a version as untestable, like {@code git bisect skip}, and notes the reason. */
-    private void skipVersion(Question question, int version, RuntimeException cause) {
+    private void skipVersion(Question query, int version, RuntimeException cause) {
         // Ctrl-C makes any build fail, which says nothing about the patch.
         if (!context.stop().shouldStop()) {
-            question.bisection().mark(version, Mark.UNTESTABLE);
+            query.bisection().mark(version, Mark.UNTESTABLE);
             String reason =
                     String.valueOf(cause.getMessage()).lines().findFirst().orElse("");
             notes.add(new KernelReport.Note(
@@ -183,11 +178,11 @@ final class Attribution {
         }
     }
 
-    /** Returns a result with its culprit, or unchanged if there is no question about it. */
+    /** Returns a result with its culprit, or unchanged if there is no query for it. */
     private TestResult withCulprit(TestResult test) {
-        Question question = questionsByTest.get(Key.of(test));
-        return question == null
+        Question query = queriesByTest.get(TestKey.of(test));
+        return query == null
                 ? test
-                : question.explain().apply(test, question.bisection().culprit());
+                : query.explain().apply(test, query.bisection().culprit());
     }
 }

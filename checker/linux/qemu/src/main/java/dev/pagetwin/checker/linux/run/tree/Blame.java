@@ -40,7 +40,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The work has two parts. All that needs the session's guests is done here, while they are still booted: finding the
  * changed code that the failing program runs, reading its pages, and testing the reproducer. Finding the patch needs
- * further kernel builds, so this class only registers a question with {@link Attribution}, which bisects after the
+ * further kernel builds, so this class only registers the failure with {@link Attribution}, which bisects after the
  * verdict and then lets {@link PatchReport} write the report.
  *
  * <p>"The base" is the kernel without the series.
@@ -48,7 +48,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class Blame {
     private final KernelPair pair;
     private final Session session;
-    private final PatchReport report;
+    private final PatchReport patchReport;
 
     /** The changed lines, and which of them the whole session has run. */
     private final CoverageReport coverage;
@@ -62,7 +62,7 @@ final class Blame {
     Blame(KernelPair pair, BitSet executed) {
         this.pair = pair;
         this.session = pair.session();
-        this.report = new PatchReport(session.series(), session.context());
+        this.patchReport = new PatchReport(session.series(), session.context());
         this.coverage = pair.coverage().measureLinesOnly(executed);
     }
 
@@ -99,7 +99,7 @@ final class Blame {
                 withChangedLine(difference),
                 Symptom.ofFeature(difference, pair.baseFeatures(patched)),
                 Hint.NONE,
-                report::explainBoot);
+                patchReport::explainBoot);
     }
 
     /** Explains one result of the session if it fails the run, and otherwise returns it unchanged. */
@@ -114,7 +114,7 @@ final class Blame {
         // The patched kernel has not booted, so the boot itself is the symptom.
         if (run == null) {
             return bisectLater(
-                    withChangedLine(test), Symptom.ofBoot(base.bootErrors()), Hint.NONE, report::explainBoot);
+                    withChangedLine(test), Symptom.ofBoot(base.bootErrors()), Hint.NONE, patchReport::explainBoot);
         }
         Finding finding = run.regressions().get(test.name());
         // The failure has no program that is shown to be a regression, so there is nothing to bisect with.
@@ -133,14 +133,14 @@ final class Blame {
     private TestResult explainProgram(TestResult test, Finding finding, KernelRun run, BaseKernel base) {
         Path file = test.counterexample();
         KernelCex cex = run.failures().cex(withSourceLines(finding), file == null ? Path.of(test.name()) : file);
-        CoverageReport inLastProgram = changedCodeOf(finding::coverageOn, base);
-        CoverageReport inEarlierPrograms = changedCodeOf(finding::earlierCoverageOn, base);
+        CoverageReport changedCodeOfLastProgram = changedCodeOf(finding::coverageOn, base);
+        CoverageReport changedCodeOfEarlierPrograms = changedCodeOf(finding::earlierCoverageOn, base);
         // Some failures need earlier programs in the same boot. If the failing program runs no changed code, then an
         // earlier program has caused the damage.
         boolean blamesEarlier =
-                !finding.earlier().isEmpty() && inLastProgram.functionsThatRan().isEmpty();
+                !finding.earlier().isEmpty() && changedCodeOfLastProgram.functionsThatRan().isEmpty();
         PatchReport.CodeThatRan ran = new PatchReport.CodeThatRan(
-                inEarlierPrograms, inLastProgram, blamesEarlier ? inEarlierPrograms : inLastProgram);
+                changedCodeOfEarlierPrograms, changedCodeOfLastProgram, blamesEarlier ? changedCodeOfEarlierPrograms : changedCodeOfLastProgram);
         TestResult withPage = new FailurePages(run).withPage(test, finding, cex);
         StateTable pages = new FailurePages(run).table(finding);
         // The reproducer is tested on this session's guests, which are shut down by the time that bisection has found
@@ -154,7 +154,7 @@ final class Blame {
                 withPage,
                 Symptom.ofFailure(finding),
                 hint,
-                (result, culprit) -> report.explain(result, cex, pages, reproducer, ran, culprit));
+                (result, culprit) -> patchReport.explain(result, cex, pages, reproducer, ran, culprit));
     }
 
     /**

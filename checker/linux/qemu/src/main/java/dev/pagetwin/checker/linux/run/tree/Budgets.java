@@ -18,8 +18,8 @@ import java.util.Set;
  * @param planned the kinds of search that the series may need
  */
 record Budgets(Budget given, Set<Purpose> planned) {
-    /** The default steps of a further search that follows known paths. */
-    private static final long SHORT_SEARCH = SearchBudget.FOR_PATCH.steps() / 4;
+    /** The default budget of a further search that only repeats calls which are known to reach the patch. */
+    private static final long SHORT_SEARCH_STEPS = SearchBudget.FOR_PATCH.steps() / 4;
 
     /** The purpose of a search, with its weight when {@code --steps} is divided. */
     enum Purpose {
@@ -37,7 +37,7 @@ record Budgets(Budget given, Set<Purpose> planned) {
     /** The budget of the first search. */
     Budget first() {
         Long steps = given.steps();
-        return steps == null ? given : new Budget(given.time(), share(steps, Purpose.FIRST, 1));
+        return steps == null ? given : new Budget(given.time(), share(steps, Purpose.FIRST, /* searches= */ 1));
     }
 
     /** The budget for code that no search has run yet. {@code searches} is the number with this purpose. */
@@ -48,7 +48,7 @@ record Budgets(Budget given, Set<Purpose> planned) {
     /** The budget for code that another search has run. {@code searches} is the number with this purpose. */
     Budget forKnownCode(Purpose purpose, int searches) {
         Long steps = given.steps();
-        return new Budget(null, steps == null ? SHORT_SEARCH : share(steps, purpose, searches));
+        return new Budget(/* time= */ null, steps == null ? SHORT_SEARCH_STEPS : share(steps, purpose, searches));
     }
 
     /**
@@ -64,7 +64,7 @@ record Budgets(Budget given, Set<Purpose> planned) {
      * for all series, so that they find the same index in the cache.
      */
     KernelSearch.Indexing index() {
-        return new KernelSearch.Indexing(totalBudget().forIndex(), 0);
+        return new KernelSearch.Indexing(totalBudget().forIndex(), /* earlySearchSteps= */ 0);
     }
 
     private SearchBudget totalBudget() {

@@ -46,14 +46,14 @@ record ChangeBlame(KernelPair pair) {
      */
     private Hint likelyPatches(Change change) {
         Program example = change.program();
-        int last = example.calls().size();
+        int lastCall = example.calls().size();
         // Use a separate runner, so that these runs do not count towards the coverage of the series.
         try (Runner runner = new Runner(pair.patched().image())) {
             BitSet inLastCall = new BitSet();
-            if (runner.pauseAfter(null, ProgramSlice.through(example, last - 1)).paused()) {
+            if (runner.pauseAfter(/* earlier= */ null, ProgramSlice.through(example, lastCall - 1)).paused()) {
                 runner.resume(example, /* unchecked= */ true)
                         .trace()
-                        .code(last, last)
+                        .code(lastCall, lastCall)
                         .addTo(inLastCall);
             }
             Set<Integer> patches = patchesOf(inLastCall);

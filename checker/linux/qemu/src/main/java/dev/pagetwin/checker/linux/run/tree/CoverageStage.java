@@ -38,7 +38,7 @@ import java.util.function.UnaryOperator;
  */
 record CoverageStage(KernelPair pair) {
     /** The search for deleted lines runs twice: on the base, and then on the patched kernel. */
-    private static final int SEARCHES = 2;
+    private static final int SEARCH_COUNT = 2;
 
     /** The coverage of added and deleted lines. */
     CoverageReport measure(SeriesResults results) {
@@ -63,7 +63,7 @@ record CoverageStage(KernelPair pair) {
             base.deletedLines()
                     .run(
                             new RunningBase(runner),
-                            byBootSettings(results.samples()),
+                            sortByBootSettings(results.samples()),
                             executed,
                             pair.session().context());
         } catch (GuestException | Runner.Crash e) {
@@ -83,24 +83,23 @@ record CoverageStage(KernelPair pair) {
         if (base == null || !session.isUndecided(earlier)) {
             return earlier;
         }
-        BitSet missed = base.deletedLines().instructionsNotRun(earlier.ranOnBase());
+        BitSet deletedCodeNotRun = base.deletedLines().instructionsNotRun(earlier.ranOnBase());
         boolean couldChangeVerdict =
-                !missed.isEmpty() && !hasEnoughCoverage(earlier) && hasEnoughCoverage(earlier.plusRanOnBase(missed));
+                !deletedCodeNotRun.isEmpty() && !hasEnoughCoverage(earlier) && hasEnoughCoverage(earlier.plusRanOnBase(deletedCodeNotRun));
         if (!couldChangeVerdict) {
             return earlier;
         }
         session.summary().detail(Topic.BUDGET, "a further search of the base, for deleted lines that had not run");
-        SeriesResults baseResults = searchBase(base, missed, earlier, budgets);
+        SeriesResults baseResults = searchBase(base, deletedCodeNotRun, earlier, budgets);
         SeriesResults results = earlier.plus(baseResults);
-        // hits() has the calls that have reached a deleted line.
         if (baseResults.hits().isEmpty() || !session.isUndecided(results)) {
             return results;
         }
-        Session further =
-                session.further("for deleted lines", budgets.forKnownCode(Budgets.Purpose.DELETED_LINES, SEARCHES));
-        SeriesResults patchedResults = pair.searchAgain(further, budgets.index(), results, baseResults.hits());
-        List<TestResult> changes = further.summary().changes();
-        session.summary().addFurther(further.summary(), "for deleted lines", changes);
+        Session furtherSession =
+                session.further("for deleted lines", budgets.forKnownCode(Budgets.Purpose.DELETED_LINES, SEARCH_COUNT));
+        SeriesResults patchedResults = pair.searchAgain(furtherSession, budgets.index(), results, baseResults.hits());
+        List<TestResult> changes = furtherSession.summary().changes();
+        session.summary().addFurther(furtherSession.summary(), "for deleted lines", changes);
         // Of the second search's results, keep only the problems and the behaviour changes.
         SeriesResults onlyProblems = patchedResults.withTests(patchedResults.problems());
         return results.plus(onlyProblems).plusTests(changes);
@@ -111,32 +110,32 @@ record CoverageStage(KernelPair pair) {
      * that none of its bugs counts as new.
      */
     private SeriesResults searchBase(BaseKernel base, BitSet wanted, SeriesResults earlier, Budgets budgets) {
-        Session further = pair.session()
-                .further("for deleted lines", budgets.forNewCode(Budgets.Purpose.DELETED_LINES, SEARCHES));
-        Predicate<BitSet> incomplete = executed -> !hasEnoughCoverage(earlier.plusRanOnBase(executed));
+        Session furtherSession = pair.session()
+                .further("for deleted lines", budgets.forNewCode(Budgets.Purpose.DELETED_LINES, SEARCH_COUNT));
+        Predicate<BitSet> needsMoreCoverage = executed -> !hasEnoughCoverage(earlier.plusRanOnBase(executed));
         KernelSearch.Tree tree = new KernelSearch.Tree(
-                further.kernels(),
+                furtherSession.kernels(),
                 budgets.index(),
                 UnaryOperator.identity(),
                 ChangeResults.Policy.LENIENT,
-                incomplete,
+                needsMoreCoverage,
                 /* firstTransitions= */ List.of(),
-                /* sourceFunctions= */ Set.of());
+                /* changedSourceFunctions= */ Set.of());
         VmConfig vm = base.vm().withChangedCode(wanted);
-        List<State> hits = new ArrayList<>();
+        List<State> callsReachingPatch = new ArrayList<>();
         try (Guests guests = new Guests()) {
             Runner runner = guests.runner(vm);
             KernelRun finishedRun =
-                    further.run(vm, runner, base, run -> hits.addAll(new KernelSearch(run).check(tree)));
+                    furtherSession.run(vm, runner, base, run -> callsReachingPatch.addAll(new KernelSearch(run).check(tree)));
             BaseFailures failures = finishedRun == null
                     ? BaseFailures.NONE
                     : finishedRun.judge().baseFailures();
             return new SeriesResults(
                     /* tests= */ List.of(),
-                    /* ran= */ new BitSet(),
+                    /* ranOnPatched= */ new BitSet(),
                     /* ranOnBase= */ runner.coverage(),
-                    /* samples= */ List.of(),
-                    hits,
+                    /* samplePrograms= */ List.of(),
+                    callsReachingPatch,
                     failures);
         }
     }
@@ -147,7 +146,7 @@ record CoverageStage(KernelPair pair) {
     }
 
     /** Groups the programs by the boot settings that they need, since each change of these settings may cost a boot. */
-    private static List<Program> byBootSettings(List<Program> programs) {
+    private static List<Program> sortByBootSettings(List<Program> programs) {
         return programs.stream()
                 .distinct()
                 .sorted(Comparator.comparing(

@@ -117,14 +117,14 @@ record KernelPair(
     }
 
     /**
-     * Searches for failures in the changed code, and adds the calls that reached it to the run's {@code hits}.
+     * Searches for failures in the changed code, and records in {@code run} the calls that reached it.
      *
      * @param index how to get the base's index of the calls that reach each function, or null to do without one
      * @param earlier what other sessions have run. The search is extended only for changed lines that no session has
-     *     run.
-     * @param seeds calls that are known to reach the changed code, which the search makes first
+     *     run
+     * @param firstCalls calls that are known to reach the changed code, which the search makes first
      */
-    void search(KernelRun run, KernelSearch.@Nullable Indexing index, SeriesResults earlier, List<State> seeds) {
+    void search(KernelRun run, KernelSearch.@Nullable Indexing index, SeriesResults earlier, List<State> firstCalls) {
         CoverageGate gate = session.request().gate();
         Predicate<BitSet> needsMoreCoverage = executed ->
                 gate.wantsMoreSearch(coverage.measure(earlier.plusRan(executed).ran()));
@@ -134,14 +134,14 @@ record KernelPair(
                 this::baseFeatures,
                 policy(),
                 needsMoreCoverage,
-                seeds,
+                firstCalls,
                 coverage.changedFunctions());
         run.hits().addAll(new KernelSearch(run).check(tree));
     }
 
     /** Boots the patched kernel again for a further session, and searches it against the same base. */
-    SeriesResults searchAgain(Session further, KernelSearch.Indexing index, SeriesResults earlier, List<State> seeds) {
-        return testAgain(further, earlier, (pair, run) -> pair.search(run, index, earlier, seeds));
+    SeriesResults searchAgain(Session further, KernelSearch.Indexing index, SeriesResults earlier, List<State> firstCalls) {
+        return testAgain(further, earlier, (pair, run) -> pair.search(run, index, earlier, firstCalls));
     }
 
     /** Boots the patched kernel again for a further session, and runs a command against the same base. */
@@ -150,7 +150,7 @@ record KernelPair(
             VmConfig furtherVm = further.vm(further.kernels().patched()).withChangedCode(vm.changedCode());
             KernelPair pair = new KernelPair(further, coverage, furtherVm, guests.runner(furtherVm), base);
             return pair.test(run -> {
-                // Tell the new judge which failures of the base the earlier sessions have found.
+                // Pass on the failures of the base that the earlier sessions have found.
                 run.judge().learnFromEarlierSearches(earlier.ofBase());
                 command.accept(pair, run);
             });
@@ -163,7 +163,7 @@ record KernelPair(
     ChangeResults.Policy policy() {
         boolean strict = session.request().noFunctionalChange();
         if (strict && base == null) {
-            session.summary().add(new IncompleteComparison(/* hasBase= */ false, 0));
+            session.summary().add(new IncompleteComparison(/* hasBase= */ false, /* comparedTransitions= */ 0));
         }
         return new ChangeResults.Policy(strict, new ChangeBlame(this)::ask);
     }

@@ -30,6 +30,9 @@ record LockChange(String path, String function) {
                     + "|seqcount|mmu_notifier_invalidate|fs_reclaim|memalloc_no(fs|io)|(irq|bh)_(save|restore|enable|disable))(_\\w*)?"
                     + "|(scoped_)?(cond_)?guard|up|down(_(interruptible|killable|timeout))?");
 
+    /** A line that ends in a comma or an opening parenthesis, such as {@code spin_lock_nested(ptl,}. */
+    private static final String ENDS_WITHIN_ARGUMENTS = ".*[,(]\\s*";
+
     /** The first such line in C code, or null. */
     static @Nullable LockChange firstIn(List<Series.FileChange> changes) {
         for (Series.FileChange file : changes) {
@@ -49,12 +52,12 @@ record LockChange(String path, String function) {
 
     /** The added and the deleted lines of a file, without comments and literals. */
     private static String changedCode(Series.FileChange file) {
-        List<String> before = code(file.before());
-        List<String> after = code(file.after());
+        List<String> before = codeLines(file.before());
+        List<String> after = codeLines(file.after());
         List<String> lines = new ArrayList<>();
         for (Series.Hunk hunk : file.hunks()) {
-            lines.addAll(statements(after, hunk.newFirst() - 1, hunk.newCount()));
-            lines.addAll(statements(before, hunk.oldFirst() - 1, hunk.oldCount()));
+            lines.addAll(linesFromStartOfCall(after, hunk.newFirst() - 1, hunk.newCount()));
+            lines.addAll(linesFromStartOfCall(before, hunk.oldFirst() - 1, hunk.oldCount()));
         }
         return String.join("\n", lines);
     }
@@ -63,17 +66,17 @@ record LockChange(String path, String function) {
      * Returns {@code count} lines from the index {@code first}. If they continue the arguments of a call, the preceding
      * lines up to the start of that call are included.
      */
-    private static List<String> statements(List<String> lines, int first, int count) {
+    private static List<String> linesFromStartOfCall(List<String> lines, int first, int count) {
         int end = Math.min(first + count, lines.size());
         int start = Math.min(first, end);
-        while (start > 0 && lines.get(start - 1).matches(".*[,(]\\s*")) {
+        while (start > 0 && lines.get(start - 1).matches(ENDS_WITHIN_ARGUMENTS)) {
             start--;
         }
         return lines.subList(start, end);
     }
 
     /** The lines of a file without their comments and literals. */
-    private static List<String> code(String text) {
+    private static List<String> codeLines(String text) {
         return Lexer.blank(text, Lexer.Kind.COMMENT, Lexer.Kind.LITERAL).lines().toList();
     }
 

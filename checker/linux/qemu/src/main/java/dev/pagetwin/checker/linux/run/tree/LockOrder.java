@@ -40,10 +40,10 @@ final class LockOrder {
     /**
      * Runs the sequence, and reports the kernel's warnings and crashes up to the first that is not a known bug.
      *
-     * @param hits the calls that reach the patch, each as the state that it leads to
+     * @param callsReachingPatch each call is given as the state after it
      */
-    void check(List<State> hits) {
-        List<Program> programs = programs(hits);
+    void check(List<State> callsReachingPatch) {
+        List<Program> programs = programs(callsReachingPatch);
         Bugs bugs = new Bugs(run.judge(), new Bugs.Listener() {});
         List<Program> sinceBoot = new ArrayList<>();
         runner.reset(DEFAULT_SETUP);
@@ -55,7 +55,7 @@ final class LockOrder {
                 sinceBoot.add(program);
                 continue;
             }
-            List<Program> earlier = neededBefore(program, sinceBoot);
+            List<Program> earlier = earlierProgramsNeededBy(program, sinceBoot);
             // Run it again for its report: with fewer programs before it, lockdep may name other locks.
             Bug bug = bugs.add(
                     earlier,
@@ -71,13 +71,13 @@ final class LockOrder {
     }
 
     /**
-     * Returns the feature probes, and a program for each hit. A hit is a call that reaches the patch. Its program ends
-     * by swapping the pages out and reading them back, since the swapping may be what runs the changed code.
+     * Returns the feature probes, and a program for each call that reaches the patch. Such a program ends by swapping
+     * the pages out and reading them back, since the swapping may be what runs the changed code.
      */
-    private List<Program> programs(List<State> hits) {
+    private List<Program> programs(List<State> callsReachingPatch) {
         List<Program> programs = new ArrayList<>(FeatureProbe.programs(run.features()));
-        for (State hit : hits.subList(0, Math.min(hits.size(), MAX_SAMPLES))) {
-            AddressSpace space = AddressSpace.of(run.features(), hit);
+        for (State stateAfterCall : callsReachingPatch.subList(0, Math.min(callsReachingPatch.size(), MAX_SAMPLES))) {
+            AddressSpace space = AddressSpace.of(run.features(), stateAfterCall);
             if (space != null) {
                 programs.add(space.program(space.readBack()));
             }
@@ -91,7 +91,7 @@ final class LockOrder {
      * opposite order, so each earlier program is tried alone. If no single program suffices, the whole list is
      * returned, since shrinking it would cost far more.
      */
-    private List<Program> neededBefore(Program failing, List<Program> earlier) {
+    private List<Program> earlierProgramsNeededBy(Program failing, List<Program> earlier) {
         for (Program program : earlier) {
             if (runner.run(List.of(program), failing, /* profile= */ false).crashed()) {
                 return List.of(program);

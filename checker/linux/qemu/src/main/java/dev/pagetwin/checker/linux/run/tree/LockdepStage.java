@@ -35,7 +35,7 @@ final class LockdepStage {
     private static final double BUILD_PROGRESS = 0.5;
 
     /** Labels this stage in the progress line and in the report. */
-    private static final String NAME = "with lockdep";
+    private static final String STAGE_LABEL = "with lockdep";
 
     private final Session session;
 
@@ -75,7 +75,7 @@ final class LockdepStage {
             return earlier;
         }
         Budget budget = budgets.forKnownCode(Budgets.Purpose.LOCKDEP, /* searches= */ 1);
-        Session lockdepSession = session.further(NAME, budget);
+        Session lockdepSession = session.further(STAGE_LABEL, budget);
         LinuxTarget target = session.kernels().target().withLockdep();
         try (KernelBuilder builder = target.builder(lockdepSession.context());
                 Guests guests = new Guests()) {
@@ -88,14 +88,13 @@ final class LockdepStage {
                 skip(earlier, "the base does not boot with it");
                 return earlier;
             }
-            SeriesResults found = test(pair, tests, earlier, budget);
-            // "Undecided" means that no test has failed, and no stop is requested.
-            if (session.isUndecided(found)) {
-                reportCoverage(pair.coverage().measure(found.ran()), coverageWithoutLockdep);
+            SeriesResults lockdepResults = test(pair, tests, earlier, budget);
+            if (session.isUndecided(lockdepResults)) {
+                reportCoverage(pair.coverage().measure(lockdepResults.ran()), coverageWithoutLockdep);
             } else {
                 session.summary().line(Topic.LOCKDEP, "ran because of " + lockChange);
             }
-            return earlier.plusTests(found.tests());
+            return earlier.plusTests(lockdepResults.tests());
         } catch (CompileError e) {
             return earlier.plusTests(List.of(VerdictTable.judge(new LockdepCompileError(e.lines()))));
         } catch (Unsupported e) {
@@ -126,14 +125,14 @@ final class LockdepStage {
             return SeriesResults.NONE;
         }
         Session lockdepSession =
-                session.further(NAME, budget).withKernels(pair.session().kernels());
-        SeriesResults found = pair.testAgain(
+                session.further(STAGE_LABEL, budget).withKernels(pair.session().kernels());
+        SeriesResults lockdepResults = pair.testAgain(
                 lockdepSession,
                 earlier,
                 (lockdepPair, run) -> tests.runThenSearch(
                         run, lockdepPair.forUserTests(run), () -> search(lockdepPair, run, earlier)));
-        session.summary().addFurther(lockdepSession.summary(), NAME, List.of());
-        return found.withTests(found.problems().stream()
+        session.summary().addFurther(lockdepSession.summary(), STAGE_LABEL, List.of());
+        return lockdepResults.withTests(lockdepResults.problems().stream()
                 .map(test -> test.withDetail("with --lockdep\n" + test.detail()))
                 .toList());
     }
@@ -145,8 +144,7 @@ final class LockdepStage {
     private void search(KernelPair pair, KernelRun run, SeriesResults earlier) {
         new LockOrder(run).check(earlier.hits());
         if (run.regressions().isEmpty()) {
-            // The search builds no index. It starts from the earlier hits: the calls that have reached the patch.
-            pair.search(run, null, SeriesResults.NONE, earlier.hits());
+            pair.search(run, /* index= */ null, SeriesResults.NONE, earlier.hits());
         }
         List<String> reportsOfBase = run.reported().stream()
                 .filter(bug -> bug.isKnown() && bug.finding().failure().crashed())
@@ -163,9 +161,9 @@ final class LockdepStage {
     /** Says how much of the patch has run with lockdep, and whether that is less than without it. */
     private void reportCoverage(CoverageReport withLockdep, CoverageReport without) {
         session.summary().line(Topic.LOCKDEP, "ran because of " + lockChange + "; with it, " + withLockdep.linesRan());
-        long unchecked = withLockdep.count(Status.NEVER_RAN) - without.count(Status.NEVER_RAN);
-        if (unchecked > 0) {
-            session.summary().caveat("lock order was not checked in " + Phrases.count(unchecked, "changed line"));
+        long uncheckedLines = withLockdep.count(Status.NEVER_RAN) - without.count(Status.NEVER_RAN);
+        if (uncheckedLines > 0) {
+            session.summary().caveat("lock order was not checked in " + Phrases.count(uncheckedLines, "changed line"));
         }
     }
 }

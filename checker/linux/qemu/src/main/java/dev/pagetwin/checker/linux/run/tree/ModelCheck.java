@@ -8,11 +8,12 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Tests the C files of a series in the model. That needs no kernel. QEMU also ignores {@code PTE_CONT}, so a guest
- * misses many bugs of {@code contpte.c}.
+ * Tests the changed C files of a series on pagetwin's Java model of memory management, for {@link ModelStage}. This
+ * needs no kernel build. It also finds bugs of {@code contpte.c} that a guest misses, since QEMU ignores
+ * {@code PTE_CONT}.
  */
 public interface ModelCheck {
-    /** The paths of the C files that can run in the model, and that the series changes, be it through a header. */
+    /** The paths of the C files that can run in the model, and that the series changes directly or through a header. */
     List<String> affectedFiles(Path tree, Series series);
 
     /**

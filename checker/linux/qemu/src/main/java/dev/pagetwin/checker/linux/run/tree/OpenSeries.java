@@ -30,12 +30,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Builds the kernels of a {@link LinuxTarget}, and hands them to a {@link LinuxRun}. It reads and applies the patch
  * series, compiles the user's test programs, and builds the kernel with and without the series.
  *
- * <p>A {@link KernelSummary} collects the lines of the report. An {@link Overlay} is one version of the tree. The
- * <em>model</em> is the Java model of Linux's memory management, on which changed C files can be tested without a
- * build.
- *
- * <p>The kernels and their guests (virtual machines) are kept until {@link #close}, so that {@code run --watch} can run
- * tests again quickly. Once the series has been built, later changes of the tree are ignored.
+ * <p>The kernels and their QEMU guests are kept until {@link #close}, so that {@code run --watch} can run tests again
+ * quickly. Once the series has been built, later changes of the tree are ignored.
  */
 final class OpenSeries implements OpenKernel {
     /** The message for a PASS, in a report that has failures and so cannot pass. */
@@ -119,27 +115,25 @@ final class OpenSeries implements OpenKernel {
             List<TestResult> modelFailures,
             RunContext context,
             KernelSummary summary) {
-        // Keep the model's results that make the verdict a FAIL.
-        List<TestResult> failures =
+        List<TestResult> fatalModelFailures =
                 modelFailures.stream().filter(context::fails).toList();
-        if (!failures.isEmpty() && target.request().failFast()) {
+        if (!fatalModelFailures.isEmpty() && target.request().failFast()) {
             summary.line(Topic.KERNEL, "not built, because of --fail-fast");
             return summary.report(modelFailures, context, NO_PASS_MESSAGE);
         }
         // Tell the user about these failures now, since the build takes long.
-        failures.forEach(failure -> context.progress().decided(earlyVerdict(failure)));
+        fatalModelFailures.forEach(failure -> context.progress().decided(earlyVerdict(failure)));
         UserTests tests;
         LinuxRun run;
         try {
-            // Compile the selftests that the series changes. "compile" builds one program for one version of the tree.
-            BiFunction<Overlay, UserProgram, byte[]> compile =
+            BiFunction<Overlay, UserProgram, byte[]> compileForVersion =
                     (version, program) -> programBuilder(version, context).build(program);
             List<CompiledProgram> selftests =
-                    Selftests.of(target.request().tree(), series, userTests.programs(), compile, summary);
+                    Selftests.of(target.request().tree(), series, userTests.programs(), compileForVersion, summary);
             tests = userTests.compile(programBuilder(series.patched(), context), series.changes(), selftests);
             run = prepareRun(series, modelFailures, context, summary);
         } catch (SetupException | Unsupported e) {
-            if (failures.isEmpty()) {
+            if (fatalModelFailures.isEmpty()) {
                 throw e;
             }
             // The build was interrupted, or this host cannot do it. The failures on the model are reported anyway.
@@ -203,7 +197,7 @@ final class OpenSeries implements OpenKernel {
         KernelBuilder builder = target.builder(context);
         buildNotes = new KernelSummary();
         try {
-            BuiltSeries built = BuiltSeries.of(target, series, builder, context, buildNotes);
+            BuiltSeries built = new SeriesBuild(target, series, builder, buildNotes).build(context);
             kernels = built;
             return built;
         } catch (RuntimeException e) {

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run.tree;
 
+import dev.pagetwin.checker.linux.run.KernelBoot;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
@@ -60,7 +61,7 @@ record Session(
 
     /** The guest for one version of the series. */
     VmConfig vm(Build build) {
-        return kernels.vm(build);
+        return BuiltKernelVm.of(build, kernels.target());
     }
 
     /** Whether more search could change the verdict: nothing has failed, and the user has not interrupted. */
@@ -81,7 +82,7 @@ record Session(
                 kernels.target().regressions(),
                 request.verbose(),
                 request.failFast());
-        return KernelRun.run(target, runner, base == null ? null : base.runner(), context, summary, command);
+        return KernelBoot.bootAndRun(target, runner, base == null ? null : base.runner(), context, summary, command);
     }
 
     /**

@@ -56,12 +56,14 @@ interface Symptom {
      * A kernel is bad if it crashes before any test, or if the executor (the test program in the guest) has an error at
      * boot that it does not have on the unpatched kernel. A missing file does not count.
      */
-    static Symptom ofBoot(List<ExecutorError> ofBase) {
+    static Symptom ofBoot(List<ExecutorError> errorsOfBase) {
         return kernel -> {
             try {
-                if (!ExecutorError.added(ofBase, kernel.bootErrors()).stream().allMatch(ExecutorError::isMissingFile)) {
+                List<ExecutorError> newErrors = ExecutorError.added(errorsOfBase, kernel.bootErrors());
+                if (!newErrors.stream().allMatch(ExecutorError::isMissingFile)) {
                     return Mark.BAD;
                 }
+                // The features are not needed here. But the probes may crash the kernel.
                 FeatureProbe.features(kernel);
                 return Mark.GOOD;
             } catch (Runner.Crash crash) {

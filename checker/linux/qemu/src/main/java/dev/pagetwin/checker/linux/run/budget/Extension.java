@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.run.budget;
 
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -11,32 +11,32 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * signs that more work could find one: the kernels differ, changed lines have not run, only races have reached some
  * changed code, or the search still finds new paths through the patch.
  */
-final class Extension {
+public final class Extension {
     /** The places in the changed code that racing calls have run. */
     private final Set<Integer> sitesOfRaces = new HashSet<>();
 
     /** The places in the changed code that single calls have run, without fault injection. */
-    private final Set<Integer> sitesOfCalls = new HashSet<>();
+    private final Set<Integer> sitesOfSingleCalls = new HashSet<>();
 
-    /** Notes which sites of the patch the races and the plain calls of a job have run. */
-    void add(JobResult result) {
+    /** Notes which sites of the patch the races and the single calls of a job have run. */
+    public void add(JobResult result) {
         result.schedules().forEach(race -> sitesOfRaces.addAll(race.reach().sites()));
         result.transitions().stream()
                 .map(JobResult.TestedTransition::transition)
                 .filter(transition -> !transition.move().injected())
-                .forEach(transition -> sitesOfCalls.addAll(transition.reach().sites()));
+                .forEach(transition -> sitesOfSingleCalls.addAll(transition.reach().sites()));
     }
 
     /** Returns why the search should go on, as the report words it, or null if it should end. */
     @Nullable
-    String reason(Corpus corpus, boolean unconfirmedFailure, boolean linesLeft) {
-        if (unconfirmedFailure || corpus.changesBehaviour()) {
+    public String reason(Corpus corpus, boolean hasUnconfirmedBug, boolean needsMoreCoverage) {
+        if (hasUnconfirmedBug || corpus.changesBehaviour()) {
             return "a difference from the base";
         }
-        if (linesLeft) {
+        if (needsMoreCoverage) {
             return "lines that had not run";
         }
-        if (!sitesOfCalls.containsAll(sitesOfRaces)) {
+        if (!sitesOfSingleCalls.containsAll(sitesOfRaces)) {
             return "changed code that only races reach";
         }
         return corpus.findsNewPaths() ? "new paths through the patch" : null;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.run.race;
 
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
@@ -20,7 +20,7 @@ import java.util.List;
  * Explains the failure of a race by the kernel stack at which one call was preempted for the other. The counterexample
  * gives that point only as a delay in instructions, which means nothing to a reader.
  */
-final class RaceStacks {
+public final class RaceStacks {
     /**
      * How many races of a program get a stack, since each costs a run. The last ones are taken, which are nearest to
      * the failure.
@@ -32,9 +32,9 @@ final class RaceStacks {
     /**
      * If the bug is new and its program has races, returns it with their stacks. Any other bug is returned unchanged.
      */
-    static Bug addTo(Bug bug, Runner runner, Stop stop) {
+    public static Bug addTo(Bug bug, Runner runner, Stop stop) {
         Finding finding = bug.finding();
-        List<Integer> races = firstCalls(finding.program());
+        List<Integer> races = firstCallsOfLastRaces(finding.program());
         if (!bug.isNew() || races.isEmpty() || stop.shouldStop()) {
             return bug;
         }
@@ -64,7 +64,7 @@ final class RaceStacks {
     }
 
     /** The numbers (from 1) of the calls that begin the program's last races. Each races with the call after it. */
-    private static List<Integer> firstCalls(Program program) {
+    private static List<Integer> firstCallsOfLastRaces(Program program) {
         List<Integer> numbers = new ArrayList<>();
         for (int i = 0; i < program.calls().size(); i++) {
             Call call = program.calls().get(i);

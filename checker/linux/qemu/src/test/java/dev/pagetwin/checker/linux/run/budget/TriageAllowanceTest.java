@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.run.budget;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

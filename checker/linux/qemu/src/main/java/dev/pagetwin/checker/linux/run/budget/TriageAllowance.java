@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.run.budget;
 
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.linux.search.SearchBudget;
@@ -8,11 +8,11 @@ import dev.pagetwin.checker.linux.search.SearchBudget;
  * the unpatched kernel can cost as much as a whole search. If the search paid for that, a patch could pass after very
  * few tests. Both budgets are counted in steps, each the work of an average call.
  */
-final class TriageAllowance {
+public final class TriageAllowance {
     private long stepsLeft;
 
     /** The allowance is zero with {@code --steps}, which bounds all work. */
-    TriageAllowance(Budget budget) {
+    public TriageAllowance(Budget budget) {
         stepsLeft = budget.steps() == null ? SearchBudget.FOR_PATCH.extended() : 0;
     }
 
@@ -20,7 +20,7 @@ final class TriageAllowance {
      * Pays for {@code steps} as far as the allowance lasts, and returns the rest, which the search has to pay. Once the
      * run has failed, the search pays all.
      */
-    long charge(long steps, boolean runHasFailed) {
+    public long charge(long steps, boolean runHasFailed) {
         long covered = runHasFailed ? 0 : Math.min(stepsLeft, steps);
         stepsLeft -= covered;
         return steps - covered;

@@ -1,0 +1,153 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.linux.run.SearchSetup.Search;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Index;
+import dev.pagetwin.checker.linux.search.Scheduler;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.search.replay.KernelInput;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.linux.search.state.StartState;
+import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Prepares the search of {@code linux check} for {@link KernelSearch}: which tests run first, and how the budget is
+ * split.
+ *
+ * <p>The search of a patch is best begun with the calls that reach the changed functions. These calls are listed in the
+ * <em>index</em> ({@link IndexCache}) of the base, which is the kernel without the patch. But building the index costs
+ * more than the search itself, and most bugs show without it. So {@link #prepareSearch} takes two steps:
+ *
+ * <ol>
+ *   <li>Run a short <em>early search</em> without the index. If it finds a new failure, the caller continues that
+ *       search.
+ *   <li>Otherwise get the index, and prepare a new search that starts from it.
+ * </ol>
+ *
+ * <p>The early search runs even if the index is cached, since the report must not depend on the cache.
+ *
+ * @param tree null for a kernel image
+ * @param counterexamples saved tests that once showed a bug, to be replayed
+ */
+record CheckPlanner(
+        KernelRun run, SearchSetup setup, KernelSearch.@Nullable Tree tree, List<KernelInput> counterexamples) {
+    /** The share of the remaining progress bar that the early search without the index takes. */
+    private static final double EARLY_PROGRESS = 0.05;
+
+    /** Returns the search that gets the budget. {@code driver} runs the early search. */
+    Search prepareSearch(long seed, SearchDriver driver) {
+        // The early search gets its own random numbers, so that its draws do not affect the main search.
+        Dice dice = new Dice(seed);
+        Dice earlyDice = dice.split();
+        List<StartState> starts = setup.validStarts().covering(earlyDice);
+
+        KernelSearch.Tree source = tree;
+        KernelSearch.Indexing indexing = source == null ? null : source.indexing();
+        boolean canUseIndex = setup.kernels().hasBase() && setup.kernels().hasChangedCode();
+        if (source == null || indexing == null || !canUseIndex) {
+            return plan(/* index= */ null, starts, dice);
+        }
+
+        if (indexing.stepsBefore() > 0) {
+            Search early = plan(/* index= */ null, starts, earlyDice);
+            run.releaseVms();
+            OverallProgress.stage(run.context(), EARLY_PROGRESS);
+            boolean isRunDecided =
+                    driver.runEarlySearch(indexing.stepsBefore(), early.corpus(), early.scheduler(), early.engine());
+            if (isRunDecided) {
+                run.summary().detail(Topic.SEARCHED, "without the base's index");
+                return early;
+            }
+            early.engine().close();
+            String earlySteps = Phrases.count(indexing.stepsBefore(), "step");
+            run.summary()
+                    .detail(
+                            Topic.SEARCHED,
+                            "with the base's index, after " + earlySteps + " without it, which are not counted");
+        }
+
+        Index index = new IndexCache(run).loadOrBuild(source, indexing.budget(), counterexamples);
+        if (index != null) {
+            // Building the index has run tests on the base. Tell triage about their failures, which the patch may fix.
+            index.failures().forEach(driver.triage()::failsOnBase);
+        }
+        return plan(index, starts, dice);
+    }
+
+    /** Splits the budget among the sources of tests, and opens a search on them. */
+    private Search plan(@Nullable Index index, List<StartState> starts, Dice dice) {
+        Set<Strategy> strategies = run.target().search().strategies();
+        Set<String> redundant = redundantCounterexamples(index, strategies);
+        List<String> changedFiles = tree == null ? List.of() : tree.kernels().changedFiles();
+
+        // Without an index, the best guess is a counterexample whose last step models a changed function.
+        boolean prefersRelated = index == null && strategies.contains(Strategy.REPLAY);
+        Set<String> relatedFunctions = tree != null && prefersRelated ? tree.sourceFunctions() : Set.of();
+        List<KernelInput> related = counterexamples.stream()
+                .filter(input -> input.endsIn(relatedFunctions))
+                .toList();
+        List<KernelInput> unrelated = counterexamples.stream()
+                .filter(input -> !input.endsIn(relatedFunctions))
+                .toList();
+
+        Corpus corpus = new Corpus(setup.kernels(), /* indexing= */ false);
+        SearchPlan plan = new SearchPlan(corpus, starts, callsToMakeFirst(index), unrelated, dice);
+        List<Scheduler.Share> shares = new ArrayList<>(plan.forCheck(strategies, redundant, changedFiles));
+        if (tree != null && !tree.firstTransitions().isEmpty()) {
+            // The calls from an earlier search get half of the budget, until they have all run.
+            shares.add(plan.forGiven(callsToMakeFirst(/* index= */ null)));
+        }
+        if (!related.isEmpty()) {
+            // The related counterexamples get their own share, and run first.
+            shares.add(0, plan.forRelated(related));
+        }
+
+        // With --fail-fast, the early search may end soon. So it starts with one thread, since booting guests for more
+        // threads may not pay off.
+        boolean mayEndSoon = index == null && hasEarlySearch() && run.target().failFast();
+        long singleThreadedSteps = mayEndSoon ? SearchBudget.BEFORE_SECOND_GUESTS : 0;
+        return setup.open(plan, shares, singleThreadedSteps);
+    }
+
+    /**
+     * The names of the counterexamples that need no replay. According to the index, they take no path through the
+     * changed functions that the directed strategy does not take anyway.
+     */
+    private Set<String> redundantCounterexamples(@Nullable Index index, Set<Strategy> strategies) {
+        if (index == null || !strategies.contains(Strategy.DIRECTED)) {
+            return Set.of();
+        }
+        List<String> names = counterexamples.stream().map(KernelInput::name).toList();
+        return index.redundant(names, setup::isChangedByPatch);
+    }
+
+    /**
+     * The calls that an earlier search has found to reach the patch, and then the calls of the index that reach a
+     * changed function. Each is given as the state after the call.
+     */
+    private List<State> callsToMakeFirst( @Nullable Index index) {
+        List<State> calls = new ArrayList<>();
+        if (tree != null) {
+            calls.addAll(tree.firstTransitions());
+        }
+        if (index != null) {
+            calls.addAll(index.entering(setup::isChangedByPatch));
+        }
+        // Drop a call if the tested kernel cannot build its start state. The patch may have broken a feature.
+        calls.removeIf(state -> !setup.validStarts().contains(state.start()));
+        return calls;
+    }
+
+    private boolean hasEarlySearch() {
+        KernelSearch.Indexing indexing = tree == null ? null : tree.indexing();
+        return indexing != null && indexing.stepsBefore() > 0;
+    }
+}

@@ -1,0 +1,217 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Baseline;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.MemoryOptions;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.oracle.FeatureProbe;
+import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.oracle.StockBaselines;
+import dev.pagetwin.checker.linux.oracle.finding.Signature;
+import dev.pagetwin.checker.linux.report.KernelSummary;
+import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.triage.Judge;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.BootCrash;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.BootRegression;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.GuestError;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.Prerequisites;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.TestsPrevented;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Boots a kernel and runs one command on it. Every command starts through {@link #bootAndRun}, which takes these steps:
+ *
+ * <ol>
+ *   <li>Boot the kernel under test and its base (the kernel without the patch), and compare their errors at boot.
+ *   <li>Check that the kernel has accepted the user's settings.
+ *   <li>Probe the kernel's features, read its known failures, and create the {@link KernelRun}.
+ *   <li>Run the command, if the kernel has swap and memory tagging (MTE).
+ * </ol>
+ */
+public final class KernelBoot {
+    private KernelBoot() {}
+
+    /**
+     * Boots and probes a kernel, and runs the command if the kernel has swap and MTE. A crash outside a test program,
+     * or a failure of QEMU, becomes a result in the summary.
+     *
+     * @return the finished run, or null if the boot or a probe has failed
+     */
+    public static @Nullable KernelRun bootAndRun(
+            KernelTarget target,
+            Runner runner,
+            @Nullable Runner base,
+            RunContext givenContext,
+            KernelSummary summary,
+            Consumer<KernelRun> command) {
+        RunContext context = OverallProgress.in(givenContext);
+        KernelRun run = null;
+        // The errors of the executor, pagetwin's test program in the guest, while the base boots. Null without a base.
+        List<ExecutorError> errorsOfBase = null;
+        try {
+            context.progress().at("booting", /* steps= */ 0, /* max= */ 0);
+            errorsOfBase = base == null ? null : base.bootErrors();
+            boolean hasBootRegression = reportBootErrors(errorsOfBase, runner.bootErrors(), context, summary);
+            if (hasBootRegression) {
+                return null;
+            }
+            checkGuest(target.vm(), runner, summary);
+            run = probe(target, runner, base, context, summary);
+            runCommand(run, command);
+        } catch (GuestException e) {
+            summary.add(new GuestError("guest", e, context.stop().shouldStop()));
+        } catch (Runner.Crash crash) {
+            // The kernel has crashed with no test call made. Add two results: the crash, and the fact that it has
+            // prevented the tests.
+            reportBootErrors(errorsOfBase, crash.bootErrors(), context, summary);
+            BootCrash evidence = new BootCrash(crash.failure());
+            summary.add(evidence);
+            summary.add(new TestsPrevented(evidence));
+        }
+        return run;
+    }
+
+    /**
+     * Reports the operations that have failed while the executor prepared the guest at boot, such as a write to a sysfs
+     * file. An operation that fails on the tested kernel but succeeds on the base is a regression. Returns whether such
+     * a regression fails the run. No tests should run then, since they would only show its consequences.
+     *
+     * @param errorsOfBase the errors at the boot of the base; null without a base
+     * @param errors the errors at the boot of the tested kernel
+     */
+    private static boolean reportBootErrors(
+            @Nullable List<ExecutorError> errorsOfBase,
+            List<ExecutorError> errors,
+            RunContext context,
+            KernelSummary summary) {
+        summary.addBootErrors(errors);
+        List<ExecutorError> newErrors = errorsOfBase == null ? List.of() : ExecutorError.added(errorsOfBase, errors);
+        if (newErrors.isEmpty()) {
+            return false;
+        }
+        BootRegression regression = new BootRegression(newErrors);
+        summary.add(regression);
+        newErrors.stream()
+                .filter(ExecutorError::isMissingFile)
+                .forEach(error -> summary.line(
+                        Topic.SKIPPED, "the executor's " + error.request() + ": only the base has that file"));
+        return context.fails(VerdictTable.judge(regression));
+    }
+
+    /**
+     * Checks that the kernel has accepted each {@code --set}, the option that writes a value to a file such as a
+     * sysctl. Also notes the versions of the tools, and whether the guest is slow to reset.
+     */
+    private static void checkGuest(VmConfig vm, Runner runner, KernelSummary summary) {
+        vm.refusedSettings(runner.vm()).forEach((setting, error) -> {
+            String expected = error.equals("ENOENT") ? "a file that it has" : "a value that it takes";
+            throw new BadInput("--set " + setting + ": the kernel returns " + error + ", expected " + expected);
+        });
+        vm.host().versions().lines().forEach(line -> summary.detail(Topic.TOOLS, line));
+        String whyNoSnapshots = runner.vm().slowBecause();
+        if (whyNoSnapshots != null) {
+            summary.line(Topic.NOTE, "each return to the initial state costs a boot: " + whyNoSnapshots);
+        }
+    }
+
+    /** Probes the features of a booted kernel, and returns a run on it that has no results yet. */
+    private static KernelRun probe(
+            KernelTarget target, Runner runner, @Nullable Runner base, RunContext context, KernelSummary summary) {
+        Capabilities features = FeatureProbe.features(runner);
+        List<Signature> knownSignatures = readKnownSignatures(target, features.release(), context, summary);
+        Judge judge = new Judge(runner, features, base, target.vm().changedCode(), knownSignatures, context.stop());
+        return new KernelRun(
+                target,
+                context,
+                summary,
+                runner,
+                base,
+                features,
+                knownSignatures,
+                judge,
+                /* reportedBugs= */ new ArrayList<>(),
+                /* regressions= */ new LinkedHashMap<>(),
+                /* stateTables= */ new HashMap<>(),
+                /* samplePrograms= */ new ArrayList<>(),
+                /* callsReachingPatch= */ new ArrayList<>(),
+                /* ranOnBase= */ new BitSet());
+    }
+
+    /**
+     * Returns the signatures of the known failures: from the file of {@code --baseline} if that option is given, and
+     * otherwise from the default baselines that come with pagetwin.
+     */
+    private static List<Signature> readKnownSignatures(
+            KernelTarget target, String release, RunContext context, KernelSummary summary) {
+        Stream<Baseline> baselines = Stream.of(context.baseline());
+        List<Path> defaultFiles = target.known();
+        // Compare by identity: an empty --baseline file equals NONE, but must turn the default baselines off.
+        boolean userGaveBaseline = context.baseline() != Baseline.NONE;
+        if (!defaultFiles.isEmpty() && !userGaveBaseline) {
+            List<Path> files = defaultFiles;
+            if (target.base() == null) {
+                // Without a base, the baselines alone excuse failures. So keep only the files whose bugs are not fixed
+                // in this release, and tell the user which files these are.
+                files = StockBaselines.unfixedIn(release, files);
+                String names = files.stream()
+                        .map(file -> String.valueOf(file.getFileName()))
+                        .collect(Collectors.joining(", "));
+                summary.line(
+                        Topic.BASELINE,
+                        LinuxCounterexamples.DIRECTORY + "/known/" + names + "; --baseline replaces it");
+            }
+            baselines = files.stream().map(Baseline::read);
+        }
+        return baselines
+                .flatMap(baseline -> baseline.signatures().stream())
+                .distinct()
+                .sorted()
+                .map(Signature::parse)
+                .toList();
+    }
+
+    /** Runs the command if the kernel has swap and MTE, and adds the notes that every command needs. */
+    private static void runCommand(KernelRun run, Consumer<KernelRun> command) {
+        KernelSummary summary = run.summary();
+        VmConfig vm = run.target().vm();
+        summary.nameKernel(run.features());
+        Prerequisites prerequisites = new Prerequisites(run.features());
+        if (!VerdictTable.passes(prerequisites)) {
+            summary.add(prerequisites);
+            return;
+        }
+        reportMemoryOptions(vm, run.runner(), summary);
+        summary.reportMissingChecks(vm);
+        command.accept(run);
+        summary.addErrorsBetweenPrograms(run.runner().errorsBetweenPrograms());
+        summary.reportKnownBugs(run.reported());
+    }
+
+    /**
+     * If the guest was booted with special memory options, asks the guest which options are in force, and notes them.
+     */
+    private static void reportMemoryOptions(VmConfig vm, Runner runner, KernelSummary summary) {
+        if (MemoryOptions.anyIn(vm)) {
+            // Go to the state after the boot, with the default setup.
+            runner.reset(Call.of(CallType.SETUP));
+            summary.line(Topic.GUEST, String.join(", ", MemoryOptions.inForce(runner.vm())));
+        }
+    }
+}

@@ -1,0 +1,159 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.linux.run.budget.TriageAllowance;
+import dev.pagetwin.checker.linux.run.budget.Extension;
+import dev.pagetwin.checker.linux.run.budget.SearchClock;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Engine;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.Scheduler;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.search.campaign.Journal;
+import dev.pagetwin.checker.linux.triage.compare.Comparison;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Runs a search for {@link KernelSearch}, passes its failures to {@link Triage}, and tells the {@link Scheduler} when
+ * to stop. A search ends:
+ *
+ * <ul>
+ *   <li>at an interrupt;
+ *   <li>with {@code --fail-fast}, at the first new bug;
+ *   <li>with {@code --for}, when the time is up; or
+ *   <li>when its budget is used up, and {@link Extension} sees no reason to go on.
+ * </ul>
+ *
+ * <p>Budgets are counted in steps, each a fixed number of guest instructions.
+ */
+final class SearchDriver implements Scheduler.Listener {
+    /** The share of the remaining progress bar that an extension of the search takes. */
+    private static final double EXTENSION_PROGRESS = 0.5;
+
+    private final KernelRun run;
+    private final RunContext context;
+    private final Triage triage;
+
+    /** Given the kernel instructions that have run, tells whether too few of the patch's lines are covered. */
+    private final Predicate<BitSet> needsMoreCoverage;
+
+    private final TriageAllowance allowance;
+
+    // An early search may precede the main search. Each of the two starts with a new extension and a new clock.
+    private Extension extension = new Extension();
+    private SearchClock clock = new SearchClock(/* reusedSteps= */ () -> 0);
+
+    SearchDriver(KernelRun run, Triage triage, Predicate<BitSet> needsMoreCoverage) {
+        this.run = run;
+        this.context = run.context();
+        this.triage = triage;
+        this.needsMoreCoverage = needsMoreCoverage;
+        this.allowance = new TriageAllowance(context.budget());
+    }
+
+    Triage triage() {
+        return triage;
+    }
+
+    /**
+     * Runs the first steps of a search, and returns whether a new failure or an interrupt has decided the run. The
+     * engine stays open, and the bugs are reported later by {@link #runToEnd}. If QEMU fails, though, the engine is
+     * closed and the bugs are reported at once.
+     */
+    boolean runEarlySearch(long steps, Corpus corpus, Scheduler scheduler, Engine engine) {
+        startNewSearch(engine);
+        try {
+            scheduler.runUntil(steps, engine, this);
+            return triage.hasNewBug() || context.stop().shouldStop();
+        } catch (RuntimeException e) {
+            engine.close();
+            run.runner().coverage().or(corpus.total().coverage());
+            triage.report(/* completed= */ false);
+            throw e;
+        }
+    }
+
+    /**
+     * Runs the search to its end, and reports its bugs even if QEMU fails.
+     *
+     * @return the confirmed differences from the base, or null if the search has {@link Triage#endedEarly ended early}
+     */
+    @Nullable
+    Comparison runToEnd(Corpus corpus, Scheduler scheduler, Engine engine, SearchBudget budget) {
+        // If the early search has found a new bug, then this method continues that search, and its clock goes on.
+        if (!triage.hasNewBug()) {
+            startNewSearch(engine);
+        }
+        boolean completed = false;
+        try {
+            scheduler.run(engine, budget, this);
+            context.progress().at("confirming differences", /* steps= */ 0, /* max= */ 0);
+            // Repeat the calls in which the two kernels have differed, to confirm the differences. These runs may show
+            // further failures, which are judged as finds of the directed strategy.
+            Comparison comparison = triage.endedEarly() ? null : Comparison.of(corpus, context.stop());
+            if (comparison != null) {
+                triage.judge(Strategy.DIRECTED.toString(), comparison.failures());
+            }
+            completed = true;
+            // An interrupt leaves differences unconfirmed. Return null then, so that the report does not claim that
+            // there are no differences.
+            return context.stop().shouldStop() ? null : comparison;
+        } finally {
+            // Add the search's coverage to the run's coverage, even if QEMU has failed.
+            run.runner().coverage().or(corpus.total().coverage());
+            triage.report(completed);
+        }
+    }
+
+    private void startNewSearch(Engine engine) {
+        extension = new Extension();
+        clock = new SearchClock(engine instanceof Journal journal ? journal::reused : () -> 0);
+    }
+
+    /** Judges the failures of a job, and returns the steps to charge to the search's budget for that. */
+    @Override
+    public long take(Strategy strategy, JobResult result) {
+        extension.add(result);
+        long judgingSteps = triage.judge(strategy.toString(), result.failures());
+        // The search pays only for the steps that the allowance does not cover.
+        return allowance.charge(judgingSteps, triage.hasNewBug());
+    }
+
+    /** Whether the search should stop now: it has ended early, or the time of {@code --for} is up. */
+    @Override
+    public boolean shouldStop() {
+        Duration time = context.budget().time();
+        return triage.endedEarly() || (time != null && clock.elapsedMillis() >= time.toMillis());
+    }
+
+    /** Whether to extend a search that has used up its default budget. */
+    @Override
+    public boolean wantsMore(Corpus corpus) {
+        BitSet executed = (BitSet) corpus.total().coverage().clone();
+        executed.or(run.runner().coverage());
+        String reasonToExtend = extension.reason(corpus, triage.hasUnconfirmedBug(), needsMoreCoverage.test(executed));
+        if (triage.hasNewBug() || reasonToExtend == null) {
+            return false;
+        }
+        OverallProgress.stage(context, EXTENSION_PROGRESS);
+        run.summary().detail(Topic.BUDGET, "raised, for " + reasonToExtend);
+        return true;
+    }
+
+    @Override
+    public void progress(long spent, long budget) {
+        Duration time = context.budget().time();
+        String activity = "searching, " + Phrases.count(spent, "step") + (triage.hasNewBug() ? ", a failure is saved" : "");
+        if (time == null) {
+            context.progress().at(activity, spent, budget);
+        } else {
+            context.progress().at(activity, clock.elapsedMillis(), time.toMillis());
+        }
+    }
+}

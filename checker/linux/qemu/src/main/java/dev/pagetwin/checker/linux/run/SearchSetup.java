@@ -1,0 +1,94 @@
+package dev.pagetwin.checker.linux.run;
+
+import java.util.stream.Collectors;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.oracle.KernelFunction;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Engine;
+import dev.pagetwin.checker.linux.search.Kernels;
+import dev.pagetwin.checker.linux.search.Patch;
+import dev.pagetwin.checker.linux.search.Scheduler;
+import dev.pagetwin.checker.linux.search.campaign.Campaign;
+import dev.pagetwin.checker.linux.search.campaign.Journal;
+import dev.pagetwin.checker.linux.search.campaign.Store;
+import dev.pagetwin.checker.linux.search.state.StartState;
+import dev.pagetwin.checker.linux.search.state.StartStates;
+import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
+import java.nio.file.Path;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * What all searches of one {@link KernelSearch} have in common: the kernels, the patch, and the saved results.
+ * {@link #open} starts a search on them.
+ *
+ * @param campaign describes the guests and the patch, for a cluster's workers and as the key of saved results
+ * @param kernels the tested kernel and its base, which is the kernel without the patch
+ * @param validStarts the start states that the tested kernel supports
+ * @param changedFunctions the names of the tested kernel's functions that contain changed instructions
+ * @param resumeStore where {@code --resume} saves results, so that a later run can continue; null without that option
+ */
+record SearchSetup(
+        KernelRun run,
+        Campaign campaign,
+        Kernels kernels,
+        StartStates validStarts,
+        Set<String> changedFunctions,
+        @Nullable Store resumeStore) {
+    /**
+     * A search that is ready to run or to continue. Its engine must be closed, which running the search to its end
+     * does.
+     */
+    record Search(Corpus corpus, List<StartState> starts, Scheduler scheduler, Engine engine) {}
+
+    static SearchSetup of(KernelRun run) {
+        KernelTarget target = run.target();
+        VmConfig baseVm = target.base();
+        Runner baseRunner = run.base();
+
+        BitSet changedInstructions = target.vm().changedCode();
+        List<KernelFunction> functions = changedInstructions.isEmpty() ? List.of() : run.runner().functions();
+        BitSet changedInBase = baseVm == null ? new BitSet() : baseVm.changedCode();
+        Patch patch = Patch.of(changedInstructions, functions, changedInBase);
+        Set<String> changedFunctions = functions.stream()
+                .filter(function -> function.has(patch.changed()))
+                .map(KernelFunction::name)
+                .collect(Collectors.toSet());
+
+        Campaign campaign = new Campaign(target.vm(), baseVm, run.features(), patch);
+        Kernels kernels = new Kernels(
+                run.features(), patch, run.runner().image(), baseRunner == null ? null : baseRunner.image());
+        StartStates validStarts = new StartStates(run.features());
+
+        Path resume = target.search().resume();
+        // The results may show security bugs, so they go to a subdirectory that only the user can read.
+        Store resumeStore =
+                resume == null ? null : new Store(resume.resolve("private"), campaign, run.context().errors());
+        return new SearchSetup(run, campaign, kernels, validStarts, changedFunctions, resumeStore);
+    }
+
+    /**
+     * Starts the engine for a plan. With {@code --resume}, a {@link Journal} wraps the engine. The journal saves the
+     * result of each job, and answers a job from the saved results if it can.
+     *
+     * @param singleThreadedSteps the number of steps for which the engine uses only one thread
+     */
+    Search open(SearchPlan plan, List<Scheduler.Share> shares, long singleThreadedSteps) {
+        Engine engine = run.target().search().engine(campaign, kernels, singleThreadedSteps, run.context());
+        Store store = resumeStore;
+        if (store != null) {
+            engine = new Journal(store, engine, run.context().stop());
+        }
+        return new Search(plan.corpus(), plan.starts(), new Scheduler(plan.corpus(), shares), engine);
+    }
+
+    /** Whether the patch changes a function of the base, by adding code to it or by deleting code from it. */
+    boolean isChangedByPatch(KernelFunction baseFunction) {
+        // patch().old() has the base's instructions that the patch changes or deletes.
+        return changedFunctions.contains(baseFunction.name())
+                || baseFunction.has(campaign.patch().old());
+    }
+}

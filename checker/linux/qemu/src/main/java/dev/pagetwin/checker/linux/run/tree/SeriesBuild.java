@@ -1,0 +1,147 @@
+package dev.pagetwin.checker.linux.run.tree;
+
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.report.KernelSummary;
+import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.run.OverallProgress;
+import dev.pagetwin.checker.linux.series.kbuild.Build;
+import dev.pagetwin.checker.linux.series.kbuild.CompileError;
+import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
+import dev.pagetwin.checker.linux.series.kbuild.MiddlePatch;
+import dev.pagetwin.checker.linux.series.kbuild.Warning;
+import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
+import dev.pagetwin.checker.linux.series.patch.Series;
+import java.util.List;
+import java.util.Objects;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Builds the two kernels of a patch series for {@link OpenSeries}: the base (without the patches) and the patched
+ * kernel. It also adds notes on the build to the summary. These include new compiler warnings, and patches in the
+ * middle of the series after which the tree does not compile. Neither changes the verdict.
+ */
+record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, KernelSummary summary) {
+    /** The share of the remaining progress bar that the first kernel build takes. */
+    private static final double FIRST_BUILD_PROGRESS = 0.3;
+
+    /** The share of the remaining progress bar that the patched kernel takes after its base. */
+    private static final double SECOND_BUILD_PROGRESS = 0.2;
+
+    /**
+     * Builds both kernels, or only one if the series has no patches.
+     *
+     * @throws BadInput if the base builds, and the patched kernel does not
+     * @throws Unsupported if neither kernel builds
+     */
+    BuiltSeries build(RunContext context) {
+        OverallProgress.stage(context, FIRST_BUILD_PROGRESS);
+        Build base = null;
+        if (!series.patches().isEmpty()) {
+            // Compile the changed files first, so that an error in them shows before the long build of the base.
+            builder.compileChanged(series);
+            try {
+                base = builder.build(series, series.base());
+                OverallProgress.stage(context, SECOND_BUILD_PROGRESS);
+            } catch (BadInput baseError) {
+                reportBrokenBase(baseError);
+                return reportBuilds(/* base= */ null, buildDespiteBrokenBase(baseError));
+            }
+        }
+        return reportBuilds(base, builder.build(series, series.patched()));
+    }
+
+    private void reportBrokenBase(BadInput baseError) {
+        summary.line(Topic.BASE, "does not build, so failures cannot be blamed on the series");
+        baseError.lines().forEach(line -> summary.line(Topic.BASE, line));
+        summary.caveat("the base does not build");
+        summary.line(Topic.BASE, "without a base, warnings and the patches before the last are not checked");
+    }
+
+    /**
+     * Builds the patched kernel although the base does not build, since the series may repair it. The files that broke
+     * the base are compiled first, so a second failure takes only seconds.
+     */
+    private Build buildDespiteBrokenBase(BadInput baseError) {
+        try {
+            return builder.build(series, series.patched());
+        } catch (CompileError e) {
+            // If the compiler has rejected both kernels, the series is not to blame, and the run is inconclusive. The
+            // error with the series is shown only if it differs from the base's error.
+            if (!(baseError instanceof CompileError base)) {
+                throw e;
+            }
+            throw new Unsupported("INCONCLUSIVE: the tree does not build without the series either\n"
+                    + base.getMessage()
+                    + (e.output().equals(base.output()) ? "" : "\nwith the series, " + e.getMessage()));
+        }
+    }
+
+    /** Adds the notes on the finished builds to the summary, and returns the kernels. */
+    private BuiltSeries reportBuilds(@Nullable Build base, Build patched) {
+        if (base != null) {
+            builder.middlePatches(series, base, patched).forEach(this::reportMiddlePatch);
+            List<Warning> warnings = builder.newWarnings(series, base, patched);
+            warnings.forEach(warning -> summary.line(Topic.WARNING, warning.text()));
+            if (!warnings.isEmpty()) {
+                summary.caveat(Phrases.count(warnings.size(), "new compiler warning"));
+            }
+        }
+        summary.detail(Topic.BUILD, "Image " + Digest.of(patched.imageBytes()));
+        if (base != null) {
+            summary.detail(Topic.BUILD, "Image " + Digest.of(base.imageBytes()) + " of the base");
+        }
+        summary.detail(Topic.TOOLS, "kernel: " + target.setup().toolchain().version());
+        summary.line(Topic.CONFIG, describeConfig(patched));
+        return new BuiltSeries(target, series, builder, base, patched);
+    }
+
+    /** Tells the summary whether the tree compiles after a patch in the middle of the series. */
+    private void reportMiddlePatch(MiddlePatch patch) {
+        String number = "patch " + patch.number() + "/" + series.patches().size();
+        String name = number + " " + series.patches().get(patch.number() - 1).subject();
+        if (patch.status() == MiddlePatch.Status.COMPILES) {
+            String tested = patch.files() == 0
+                    ? "no file needed a test of its own"
+                    : "no error in " + Phrases.count(patch.files(), "file") + " with -fsyntax-only";
+            summary.detail(Topic.BUILD, name + ": " + tested + "; not linked");
+            return;
+        }
+        boolean isBroken = patch.status() == MiddlePatch.Status.BROKEN;
+        Topic topic = isBroken ? Topic.BROKEN : Topic.SKIPPED;
+        if (isBroken) {
+            summary.caveat(number + " does not compile");
+        }
+        summary.line(topic, name + (isBroken ? ": does not compile" : ": not compiled"));
+        // The terminal gets only the compiler's first error, or all output if no line has an error. The complete report
+        // gets every line.
+        List<String> firstError = patch.output().stream()
+                .filter(line -> line.contains("error: "))
+                .limit(1)
+                .toList();
+        for (String line : patch.output()) {
+            if (firstError.isEmpty() || firstError.contains(line)) {
+                summary.line(topic, line);
+            } else {
+                summary.detail(topic, line);
+            }
+        }
+    }
+
+    /** Describes the configuration in one line, such as "default, built with clang". */
+    private String describeConfig(Build patched) {
+        LinuxTarget.Request request = target.request();
+        StringBuilder config = new StringBuilder(Objects.toString(request.config(), "default"));
+        if (request.debug() != DebugOptions.NONE) {
+            config.append(", ").append(request.debug().label());
+        }
+        if (target.setup().toolchain().llvm() != null) {
+            config.append(", built with clang");
+        }
+        patched.notes().forEach(note -> config.append("; ").append(note));
+        return config.toString();
+    }
+}
