@@ -33,7 +33,7 @@ public record LitmusReport(
         if (table.tested().exceedsBudget()) {
             summary.caveat("a long race was only sampled");
         }
-        if (finished && table.tested().injects() && results.statistics().get(Counter.INJECTED) == 0) {
+        if (finished && table.tested().injectsFailures() && results.statistics().get(Counter.INJECTED) == 0) {
             summary.caveat("fail-nth injected no failure in a test");
         }
         if (table.examples().stream().anyMatch(program -> program.uses(Arg.UNCHECKED))) {
@@ -54,16 +54,16 @@ public record LitmusReport(
      * @param idleSettings the statements on settings of the test that had no effect
      */
     public List<String> extent(List<String> skipped, List<String> idleSettings) {
-        List<String> lines = new ArrayList<>(table.tested().extent());
+        List<String> lines = new ArrayList<>(table.tested().describeRuns());
         lines.addAll(skipped);
         lines.addAll(idleSettings);
         Sweep base = table.base();
         if (base != null) {
             base.unknownFacts().forEach(text -> lines.add("on the base, " + text));
-            lines.addAll(base.results().detoursAsBaseOf(table.tested().results()));
+            lines.addAll(base.results().indirectResultsThatDifferFrom(table.tested().results()));
         }
         if (base != null && table.uncompared() > 0) {
-            base.results().withoutOutcome().forEach(text -> lines.add("on the base, " + text));
+            base.results().describeRunsWithoutOutcome().forEach(text -> lines.add("on the base, " + text));
             lines.add(Phrases.count(table.uncompared(), "case") + " not compared with the base: a run has no outcome,"
                     + " a delay or fail-nth is fixed, or what differs depends on the start time");
         }

@@ -21,7 +21,7 @@ public interface BuiltTree {
     Build patched();
 
     /** The kernel without the patches, or the patched kernel if there is no other. Its directory caches the index. */
-    Build first();
+    Build baseOrPatched();
 
     /** Maps the code addresses of the patched kernel to source files and lines. */
     Stacks stacks();

@@ -25,10 +25,10 @@ public record ChangeResults(KernelRun run, Policy policy) {
     /**
      * How a behaviour change is reported.
      *
-     * @param strict whether a change fails the run, as with {@code --no-functional-change}
-     * @param culprit registers a change for bisection; the supplier names the patch once the bisection has run
+     * @param failsOnChange whether a change fails the run, as with {@code --no-functional-change}
+     * @param findCulprit registers a change for bisection; the supplier names the patch once the bisection has run
      */
-    public record Policy(boolean strict, Function<Change, Supplier<String>> culprit) {
+    public record Policy(boolean failsOnChange, Function<Change, Supplier<String>> findCulprit) {
         public static final Policy LENIENT = new Policy(/* failsOnChange= */ false, change -> () -> "");
     }
 
@@ -39,16 +39,16 @@ public record ChangeResults(KernelRun run, Policy policy) {
         List<ReportedChange> reported = new ArrayList<>();
         for (Change change : changes) {
             Finding cex = change.counterexample();
-            String name = KernelFailures.name(cex);
+            String name = FailureReporter.baseFileName(cex);
             if (run.summary().isNewChange(name, change.signature())) {
-                Supplier<String> culprit = policy.culprit.apply(change);
+                Supplier<String> culprit = policy.findCulprit.apply(change);
                 BehaviourChange evidence =
-                        new BehaviourChange(name, SearchReport.headline(change), change.signature(), policy.strict);
+                        new BehaviourChange(name, SearchReport.headline(change), change.signature(), policy.failsOnChange);
                 TestResult test = VerdictTable.judge(evidence)
                         .withDetail(String.join("\n", SearchReport.details(change, transitions)));
-                Path file = run.failures().path(cex, name + Counterexamples.EXTENSION);
-                test = new FailurePages(run).withPage(test, cex, run.failures().cex(cex, file));
-                tests.add(run.failures().write(cex, file) ? test.withCounterexample(file) : test);
+                Path file = run.failureReporter().path(cex, name + Counterexamples.EXTENSION);
+                test = new FailurePages(run).withHtmlReport(test, cex, run.failureReporter().cex(cex, file));
+                tests.add(run.failureReporter().write(cex, file) ? test.withCounterexample(file) : test);
                 reported.add(new ReportedChange(change, culprit, file));
             }
         }
@@ -59,8 +59,8 @@ public record ChangeResults(KernelRun run, Policy policy) {
         // because it may show a security bug.
         boolean isComparisonComplete = compared > 0 && corpus.privateDifferences() == 0;
         if (isComparisonComplete || !tests.isEmpty()) {
-            run.summary().addComparison(tests, policy.strict);
-        } else if (policy.strict) {
+            run.summary().addComparison(tests, policy.failsOnChange);
+        } else if (policy.failsOnChange) {
             run.summary().add(new IncompleteComparison(/* hasBase= */ true, compared));
         }
         return reported;

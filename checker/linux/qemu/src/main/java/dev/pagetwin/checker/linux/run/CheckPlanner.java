@@ -38,7 +38,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param counterexamples saved tests that once showed a bug, to be replayed
  */
 record CheckPlanner(
-        KernelRun run, SearchSetup setup, KernelSearch.@Nullable Tree tree, List<KernelInput> counterexamples) {
+        KernelRun run, SearchSetup setup, KernelSearch.@Nullable TreeInputs tree, List<KernelInput> counterexamples) {
     /** The share of the remaining progress bar that the early search without the index takes. */
     private static final double EARLY_PROGRESS = 0.05;
 
@@ -49,25 +49,25 @@ record CheckPlanner(
         Dice earlyDice = dice.split();
         List<StartState> starts = setup.validStarts().covering(earlyDice);
 
-        KernelSearch.Tree source = tree;
+        KernelSearch.TreeInputs source = tree;
         KernelSearch.Indexing indexing = source == null ? null : source.indexing();
         boolean canUseIndex = setup.kernels().hasBase() && setup.kernels().hasChangedCode();
         if (source == null || indexing == null || !canUseIndex) {
             return plan(/* index= */ null, starts, dice);
         }
 
-        if (indexing.stepsBefore() > 0) {
+        if (indexing.earlySearchSteps() > 0) {
             Search early = plan(/* index= */ null, starts, earlyDice);
             run.releaseVms();
-            OverallProgress.stage(run.context(), EARLY_PROGRESS);
+            OverallProgress.beginStage(run.context(), EARLY_PROGRESS);
             boolean isRunDecided =
-                    driver.runEarlySearch(indexing.stepsBefore(), early.corpus(), early.scheduler(), early.engine());
+                    driver.runEarlySearch(indexing.earlySearchSteps(), early.corpus(), early.scheduler(), early.engine());
             if (isRunDecided) {
                 run.summary().detail(Topic.SEARCHED, "without the base's index");
                 return early;
             }
             early.engine().close();
-            String earlySteps = Phrases.count(indexing.stepsBefore(), "step");
+            String earlySteps = Phrases.count(indexing.earlySearchSteps(), "step");
             run.summary()
                     .detail(
                             Topic.SEARCHED,
@@ -77,7 +77,7 @@ record CheckPlanner(
         Index index = new IndexCache(run).loadOrBuild(source, indexing.budget(), counterexamples);
         if (index != null) {
             // Building the index has run tests on the base. Tell triage about their failures, which the patch may fix.
-            index.failures().forEach(driver.triage()::failsOnBase);
+            index.failures().forEach(driver.triage()::addFailureOfBase);
         }
         return plan(index, starts, dice);
     }
@@ -90,12 +90,12 @@ record CheckPlanner(
 
         // Without an index, the best guess is a counterexample whose last step models a changed function.
         boolean prefersRelated = index == null && strategies.contains(Strategy.REPLAY);
-        Set<String> relatedFunctions = tree != null && prefersRelated ? tree.sourceFunctions() : Set.of();
+        Set<String> relatedFunctions = tree != null && prefersRelated ? tree.changedSourceFunctions() : Set.of();
         List<KernelInput> related = counterexamples.stream()
-                .filter(input -> input.endsIn(relatedFunctions))
+                .filter(input -> input.lastStepModelsOneOf(relatedFunctions))
                 .toList();
         List<KernelInput> unrelated = counterexamples.stream()
-                .filter(input -> !input.endsIn(relatedFunctions))
+                .filter(input -> !input.lastStepModelsOneOf(relatedFunctions))
                 .toList();
 
         Corpus corpus = new Corpus(setup.kernels(), /* indexing= */ false);
@@ -148,6 +148,6 @@ record CheckPlanner(
 
     private boolean hasEarlySearch() {
         KernelSearch.Indexing indexing = tree == null ? null : tree.indexing();
-        return indexing != null && indexing.stepsBefore() > 0;
+        return indexing != null && indexing.earlySearchSteps() > 0;
     }
 }

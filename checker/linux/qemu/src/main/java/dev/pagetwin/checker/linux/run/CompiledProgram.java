@@ -29,10 +29,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * without the patch), and turns the problems that it finds into test results.
  *
  * @param archive what the program adds to the initramfs
- * @param inBase whether the program is a selftest that the base has too. Many selftests have cases that this guest
+ * @param isSelftestOfBase whether the program is a selftest that the base has too. Many selftests have cases that this guest
  *     cannot pass on any kernel.
  */
-public record CompiledProgram(String name, byte[] archive, boolean inBase) {
+public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfBase) {
     private static final int BYTES_PER_MEGABYTE = 1 << 20;
 
     /** The instructions that one run may take. */
@@ -85,7 +85,7 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
     List<TestResult> results(ProgramJudgement runs, Set<String> knownSignatures, Baseline accepted) {
         List<TestResult> tests = new ArrayList<>();
         for (ProgramJudgement.Problem problem : runs.problems()) {
-            TestResult test = VerdictTable.judge(new ProgramProblem(name, problem, runs, inBase, knownSignatures));
+            TestResult test = VerdictTable.judge(new ProgramProblem(name, problem, runs, isSelftestOfBase, knownSignatures));
             // With a base, a known problem gets no result, only a note in the summary.
             if (!test.known() || runs.onBase() == null) {
                 tests.add(test);
@@ -104,7 +104,7 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
     private void addResults(ProgramJudgement runs, KernelRun run) {
         KernelSummary summary = run.summary();
         List<TestResult> tests =
-                results(runs, run.listedFailures(), run.context().baseline());
+                results(runs, run.signaturesThatExcuseFailures(), run.context().baseline());
         TestResult last = tests.remove(tests.size() - 1);
         tests.forEach(summary::add);
         ProgramReport report = new ProgramReport(name, runs);
@@ -124,7 +124,7 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
         boolean withheld = report.withholdsAny();
         Path file = report.logFile(
                 withheld ? run.target().privateDirectory() : run.context().out());
-        boolean isWritten = report.isAbridged() && run.failures().write(file, report.completeOutput(), withheld);
+        boolean isWritten = report.isAbridged() && run.failureReporter().write(file, report.completeOutput(), withheld);
         return isWritten ? file : null;
     }
 
@@ -137,6 +137,6 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
 
     /** Returns a way to run the program on one kernel, within the instruction limit and with its progress shown. */
     private static ProgramJudgement.Kernel monitored(Runner runner, RunningProgram shown) {
-        return (start, leaks) -> ProgramMonitor.run(runner, start, leaks, MAX_INSTRUCTIONS, shown.at(start));
+        return (start, leaks) -> ProgramMonitor.run(runner, start, leaks, MAX_INSTRUCTIONS, shown.watcherOfRun(start));
     }
 }

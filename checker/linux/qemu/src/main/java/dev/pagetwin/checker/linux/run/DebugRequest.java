@@ -18,16 +18,16 @@ public record DebugRequest(DebugRequest.@Nullable Gdb gdb) {
     /**
      * The option {@code --gdb}: stop the guest before a call, so that the user can attach gdb.
      *
-     * @param before the number of that call, counted from 1; null for the failing call
+     * @param stopBeforeCall the number of that call, counted from 1; null for the failing call
      * @param files the source files and directories that are compiled with debug information. If empty, these are the
      *     mm files and changed files whose code the program runs
      * @param terminal prints a line at once
      */
-    public record Gdb(@Nullable Integer before, List<Path> files, Consumer<String> terminal) {
+    public record Gdb(@Nullable Integer stopBeforeCall, List<Path> files, Consumer<String> terminal) {
         /** Throws {@link BadInput} if {@code --before} names a call that a program of this length does not have. */
-        void check(int calls) {
-            if (before != null && (before < 1 || before > calls)) {
-                throw new BadInput("--before: found " + before + ", expected a call from 1 to " + calls);
+        void requireCallExists(int calls) {
+            if (stopBeforeCall != null && (stopBeforeCall < 1 || stopBeforeCall > calls)) {
+                throw new BadInput("--before: found " + stopBeforeCall + ", expected a call from 1 to " + calls);
             }
         }
     }
@@ -36,7 +36,7 @@ public record DebugRequest(DebugRequest.@Nullable Gdb gdb) {
     public void check(List<KernelInput> inputs) {
         Gdb stop = gdb;
         if (stop != null && inputs.get(0) instanceof KernelInput.Calls calls) {
-            stop.check(calls.cex().finding().program().calls().size());
+            stop.requireCallExists(calls.cex().finding().program().calls().size());
         }
     }
 }

@@ -61,17 +61,17 @@ public final class Debugger {
     }
 
     /** Inserts the kernel log between the calls that are listed in a failure's details. */
-    TestResult annotate(TestResult test, Bug bug) {
+    TestResult withKernelLog(TestResult test, Bug bug) {
         Finding finding = bug.finding();
-        boolean mayBeSecurityBug = run.failures().of(bug).withheld(finding);
+        boolean mayBeSecurityBug = run.failureReporter().forBug(bug).isWithheld(finding);
         if (mayBeSecurityBug) {
-            noteWithheld();
+            noteThatLogIsWithheld();
             return test;
         }
         String calls = String.join("\n", KernelCex.listing(finding.program()));
         String detail = test.detail();
         int start = detail.lastIndexOf(calls);
-        String listing = listing(finding.programs(), finding.failure());
+        String listing = callsWithKernelLog(finding.programs(), finding.failure());
         if (start < 0 || listing.isEmpty()) {
             return test;
         }
@@ -79,7 +79,7 @@ public final class Debugger {
     }
 
     /** Says in the summary that the kernel log is not shown, because it may reveal a security bug. */
-    void noteWithheld() {
+    void noteThatLogIsWithheld() {
         run.summary().line(Topic.SKIPPED, "the kernel log of a possible security bug");
     }
 
@@ -96,7 +96,7 @@ public final class Debugger {
      * Returns the calls of the last program with its kernel log, up to {@code failure} if that is given. The text is
      * empty if the kernel has logged nothing.
      */
-    String listing(List<Program> programs, @Nullable Failure failure) {
+    String callsWithKernelLog(List<Program> programs, @Nullable Failure failure) {
         Recording recording = record(programs);
         if (recording.log().isEmpty()) {
             return "";
@@ -113,11 +113,11 @@ public final class Debugger {
         if (gdb == null) {
             return;
         }
-        gdb.check(programs.get(programs.size() - 1).calls().size());
+        gdb.requireCallExists(programs.get(programs.size() - 1).calls().size());
         Recorder logRecorder = recorder();
         // Stop before the call that --before names, or else before the failing call, or else before the first.
         int failingCall = failure == null ? 1 : logRecorder.record(programs).callOf(failure);
-        int call = Objects.requireNonNullElse(gdb.before(), failingCall);
+        int call = Objects.requireNonNullElse(gdb.stopBeforeCall(), failingCall);
         List<String> commands = gdbCommands(gdb, logRecorder.functionsRunBy(programs));
         run.context().progress().at("booting for gdb", /* steps= */ 0, /* max= */ 0);
         new GdbSession(run.target().vm(), logRecorder, commands, run.context().stop())

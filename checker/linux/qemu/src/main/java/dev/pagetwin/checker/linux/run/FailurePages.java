@@ -34,13 +34,13 @@ public record FailurePages(KernelRun run) {
      * Adds the pages to the result of a bug. The result is left as it is for a known bug, and for a possible security
      * bug, whose details are withheld. The verdict never changes.
      */
-    TestResult explain(TestResult test, Bug bug) {
+    TestResult withPageStates(TestResult test, Bug bug) {
         Finding finding = bug.finding();
-        if (bug.isKnown() || run.failures().of(bug).withheld(finding)) {
+        if (bug.isKnown() || run.failureReporter().forBug(bug).isWithheld(finding)) {
             return test;
         }
         Path file = Objects.requireNonNullElse(test.counterexample(), Path.of(test.name()));
-        TestResult withPage = withPage(test, finding, run.failures().cex(finding, file));
+        TestResult withPage = withHtmlReport(test, finding, run.failureReporter().cex(finding, file));
         return run.base() == null ? withPage : withDifference(withPage, finding, table(finding));
     }
 
@@ -81,7 +81,7 @@ public record FailurePages(KernelRun run) {
      * Gives a result its HTML report, if the user wants one. The report shows {@code cex}, which describes the same
      * failure as {@code finding}, but may have more details such as source lines.
      */
-    public TestResult withPage(TestResult test, Finding finding, KernelCex cex) {
+    public TestResult withHtmlReport(TestResult test, Finding finding, KernelCex cex) {
         if (!run.context().html()) {
             return test;
         }
@@ -92,7 +92,7 @@ public record FailurePages(KernelRun run) {
 
     /** Returns the pages after each call of a failure. They are read once, and then cached in the run. */
     public StateTable table(Finding finding) {
-        return run.tables().computeIfAbsent(finding, unused -> read(finding, /* savedAfter= */ 0));
+        return run.stateTables().computeIfAbsent(finding, unused -> read(finding, /* savedAfter= */ 0));
     }
 
     /** Runs the program of a failure, and reads its pages on the tested kernel and, if there is one, on the base. */

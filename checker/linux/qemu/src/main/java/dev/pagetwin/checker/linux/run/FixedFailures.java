@@ -46,7 +46,7 @@ record FixedFailures(KernelRun run) {
         }
         // The base takes the place of the tested kernel, and the patched kernel acts as its base.
         Judge reversed =
-                new Judge(unpatched, run.features(), run.runner(), /* changedCode= */ new BitSet(), run.baseline(), run.context().stop());
+                new Judge(unpatched, run.features(), run.runner(), /* changedCode= */ new BitSet(), run.knownSignatures(), run.context().stop());
         if (reversed.judge(baseFailure, /* shrink= */ true) instanceof Judgement.New fixed
                 && fixed.finding().completesAlikeOn(run.runner(), unpatched)) {
             return fixed.finding();
@@ -64,7 +64,7 @@ record FixedFailures(KernelRun run) {
 
     /** Whether the patched kernel has shown this failure of the base earlier in the run, or shows it now. */
     private boolean failsOnPatchedKernel(Finding baseFailure) {
-        return run.reported().stream().anyMatch(bug -> bug.finding().failure().sameAs(baseFailure.failure()))
+        return run.reportedBugs().stream().anyMatch(bug -> bug.finding().failure().sameAs(baseFailure.failure()))
                 || baseFailure.repeatedOn(run.runner()) != null;
     }
 }

@@ -36,15 +36,15 @@ record IndexCache(KernelRun run) {
 
     /** Reads the base's index from the cache, or builds it. Returns null if there is no base. */
     @Nullable
-    Index loadOrBuild(KernelSearch.Tree tree, SearchBudget budget, List<KernelInput> counterexamples) {
+    Index loadOrBuild(KernelSearch.TreeInputs tree, SearchBudget budget, List<KernelInput> counterexamples) {
         Runner base = run.base();
         VmConfig vm = run.target().base();
         if (base == null || vm == null) {
             return null;
         }
-        Capabilities features = tree.features().apply(run.features());
+        Capabilities features = tree.baseFeatures().apply(run.features());
         Campaign baseCampaign = new Campaign(vm.withChangedCode(new BitSet()), /* base= */ null, features, Patch.NONE);
-        Store cache = new Store(tree.kernels().first().directory(), baseCampaign, run.summary()::reportFileError);
+        Store cache = new Store(tree.kernels().baseOrPatched().directory(), baseCampaign, run.summary()::reportFileError);
         // The index depends on its budget and on the counterexamples, so they are part of its name.
         String name = "index-"
                 + Digest.of(
@@ -75,7 +75,7 @@ record IndexCache(KernelRun run) {
             Dice dice = new Dice(SearchSettings.DEFAULT_SEED);
             List<StartState> starts = baseCorpus.validStartStates().covering(dice.split());
             run.releaseVms();
-            OverallProgress.stage(run.context(), INDEX_PROGRESS);
+            OverallProgress.beginStage(run.context(), INDEX_PROGRESS);
             SearchPlan plan = new SearchPlan(baseCorpus, starts, List.of(), counterexamples, dice);
             Engine engine = run.target().search().engine(baseCampaign, baseCorpus.kernels(), run.context());
             new Scheduler(baseCorpus, plan.forIndex()).run(engine, budget, builder);

@@ -13,28 +13,28 @@ import java.util.TreeSet;
 /**
  * Saves failures while the search is still running, so that a run that is killed loses none. A failure is first written
  * as {@code NAME-unshrunk.cex}. Once it is shrunk and judged to be no known bug, {@code NAME-interim.cex} replaces that
- * file. {@link #end} deletes these files after the final counterexamples have been written.
+ * file. {@link #deleteAndReturnRemaining} deletes these files after the final counterexamples have been written.
  */
 final class InterimFiles implements Bugs.Listener {
-    private final KernelFailures failures;
+    private final FailureReporter failures;
     private final Set<Path> unshrunkFiles = new TreeSet<>();
     private final Set<Path> shrunkFiles = new HashSet<>();
     private boolean hasEveryWriteSucceeded = true;
 
-    InterimFiles(KernelFailures failures) {
+    InterimFiles(FailureReporter failures) {
         this.failures = failures;
     }
 
     /** Writes a failure before it is shrunk. Returns the action that deletes the unshrunk files again. */
     @Override
     public Runnable save(Finding finding) {
-        write(failures.unjudged(), finding, "-unshrunk", unshrunkFiles);
+        write(failures.forUnjudgedFailure(), finding, "-unshrunk", unshrunkFiles);
         return () -> unshrunkFiles.removeIf(InterimFiles::delete);
     }
 
     @Override
     public void found(Bug bug) {
-        if (!bug.isKnown() && write(failures.of(bug), bug.finding(), "-interim", shrunkFiles)) {
+        if (!bug.isKnown() && write(failures.forBug(bug), bug.finding(), "-interim", shrunkFiles)) {
             unshrunkFiles.removeIf(InterimFiles::delete);
         }
     }
@@ -44,15 +44,15 @@ final class InterimFiles implements Bugs.Listener {
      *
      * @param completed whether the search ended normally; otherwise the files of failures that were never shrunk stay
      */
-    Set<Path> end(boolean completed) {
+    Set<Path> deleteAndReturnRemaining(boolean completed) {
         shrunkFiles.removeIf(InterimFiles::delete);
         unshrunkFiles.removeIf(file -> completed && delete(file));
         return unshrunkFiles;
     }
 
     /** Writes a failure, adds its file to {@code written}, and returns whether that is a new file. */
-    private boolean write(KernelFailures reporter, Finding finding, String suffix, Set<Path> written) {
-        Path file = reporter.path(finding, KernelFailures.name(finding) + suffix + Counterexamples.EXTENSION);
+    private boolean write(FailureReporter reporter, Finding finding, String suffix, Set<Path> written) {
+        Path file = reporter.path(finding, FailureReporter.baseFileName(finding) + suffix + Counterexamples.EXTENSION);
         // A full disk is reported once, not for every failure.
         hasEveryWriteSucceeded = hasEveryWriteSucceeded && reporter.write(finding, file);
         return hasEveryWriteSucceeded && written.add(file);

@@ -61,7 +61,7 @@ public final class KernelBoot {
             RunContext givenContext,
             KernelSummary summary,
             Consumer<KernelRun> command) {
-        RunContext context = OverallProgress.in(givenContext);
+        RunContext context = OverallProgress.addedTo(givenContext);
         KernelRun run = null;
         // The errors of the executor, pagetwin's test program in the guest, while the base boots. Null without a base.
         List<ExecutorError> errorsOfBase = null;
@@ -161,7 +161,7 @@ public final class KernelBoot {
     private static List<Signature> readKnownSignatures(
             KernelTarget target, String release, RunContext context, KernelSummary summary) {
         Stream<Baseline> baselines = Stream.of(context.baseline());
-        List<Path> defaultFiles = target.known();
+        List<Path> defaultFiles = target.knownFailureFiles();
         // Compare by identity: an empty --baseline file equals NONE, but must turn the default baselines off.
         boolean userGaveBaseline = context.baseline() != Baseline.NONE;
         if (!defaultFiles.isEmpty() && !userGaveBaseline) {
@@ -201,7 +201,7 @@ public final class KernelBoot {
         summary.reportMissingChecks(vm);
         command.accept(run);
         summary.addErrorsBetweenPrograms(run.runner().errorsBetweenPrograms());
-        summary.reportKnownBugs(run.reported());
+        summary.reportKnownBugs(run.reportedBugs());
     }
 
     /**

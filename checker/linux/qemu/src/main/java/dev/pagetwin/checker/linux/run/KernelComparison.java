@@ -90,7 +90,7 @@ public final class KernelComparison implements OpenKernel {
     /** Runs the tests on one kernel, and adds its column to their tables. */
     private KernelSummary runOn(
             String name, KernelTarget target, UserTests tests, Map<String, JointTable> tables, RunContext context) {
-        RunContext namedContext = context.withProgress(OverallProgress.further(context, name));
+        RunContext namedContext = context.withProgress(OverallProgress.restartedFor(context, name));
         KernelSummary summary = new KernelSummary();
         // Each table of outcomes becomes this kernel's column in the joint table of its test.
         summary.divertTables(table -> tables.computeIfAbsent(table.test().name(), test -> new JointTable())

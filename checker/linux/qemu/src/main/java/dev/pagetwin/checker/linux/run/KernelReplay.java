@@ -60,7 +60,7 @@ public final class KernelReplay {
      * @param noFunctionalChange whether a recorded behaviour change fails the run if the two kernels still differ
      */
     public void replay(List<KernelInput> inputs, boolean noFunctionalChange, Debugger debugger) {
-        OverallProgress.stage(context, /* share= */ 1);
+        OverallProgress.beginStage(context, /* share= */ 1);
         List<Finding> baseFailures = new ArrayList<>();
         for (int i = 0; i < inputs.size() && !context.stop().shouldStop(); i++) {
             context.progress().at("replaying", i, inputs.size());
@@ -126,10 +126,10 @@ public final class KernelReplay {
         Failure recorded = input.recordedFailure();
         boolean recordsSensitiveFailure = base == null && recorded != null && recorded.sensitive();
         if (recordsSensitiveFailure || baseFailures.stream().anyMatch(finding -> Redaction.withholds(finding))) {
-            debugger.noteWithheld();
+            debugger.noteThatLogIsWithheld();
             return "";
         }
-        return debugger.listing(replayer.programs(input), /* failure= */ null);
+        return debugger.callsWithKernelLog(replayer.programs(input), /* failure= */ null);
     }
 
     /**
@@ -140,8 +140,8 @@ public final class KernelReplay {
     private Finding reportFailures(KernelInput input, Replayer.Result result, Debugger debugger) {
         for (Finding finding : result.failures()) {
             Judgement judgement = run.judge().judge(finding, /* shrink= */ false);
-            Bug bug = RaceStacks.addTo(run.asBug(judgement.finding(), judgement), runner, context.stop());
-            TestResult test = debugger.annotate(run.failures().replayed(input.name(), bug), bug);
+            Bug bug = RaceStacks.withStacks(run.asBug(judgement.finding(), judgement), runner, context.stop());
+            TestResult test = debugger.withKernelLog(run.failureReporter().resultWithoutFile(input.name(), bug), bug);
             // If the program in the file shows nothing, the replay tries other delays for its races and other values of
             // fail-nth. The failing program then differs from the file.
             boolean differsFromFile = input instanceof KernelInput.Calls calls
@@ -149,7 +149,7 @@ public final class KernelReplay {
             if (differsFromFile) {
                 test = test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail());
             }
-            run.add(bug, new FailurePages(run).explain(test, bug));
+            run.addBugResult(bug, new FailurePages(run).withPageStates(test, bug));
             if (context.fails(test)) {
                 return bug.finding();
             }

@@ -34,14 +34,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param runner runs programs on the kernel under test
  * @param base runs programs on the base, which is the kernel without the patch under test; null if there is no base
  * @param features what the kernel under test supports
- * @param baseline identify the failures that the kernel is known to have
+ * @param knownSignatures identify the failures that the kernel is known to have
  * @param judge repeats a failure, minimises its program, and decides whether the failure is new
- * @param reported the bugs that have a result so far, known ones included
+ * @param reportedBugs the bugs that have a result so far, known ones included
  * @param regressions the failures that the patch is shown to cause, by the name of their result
- * @param tables the cache of {@link FailurePages}: for a failure, the state of its program's pages after each call
- * @param samples the failing programs, and a few for each path through the patch. They later run on the base, to
+ * @param stateTables the cache of {@link FailurePages}: for a failure, the state of its program's pages after each call
+ * @param samplePrograms the failing programs, and a few for each path through the patch. They later run on the base, to
  *     measure the coverage of the lines that the patch deletes
- * @param hits the tested calls that ran changed code, each given as the state after the call
+ * @param callsReachingPatch the tested calls that ran changed code, each given as the state after the call
  * @param ranOnBase the instructions of the base that count towards the coverage of deleted lines
  */
 public record KernelRun(
@@ -51,26 +51,26 @@ public record KernelRun(
         Runner runner,
         @Nullable Runner base,
         Capabilities features,
-        List<Signature> baseline,
+        List<Signature> knownSignatures,
         Judge judge,
-        List<Bug> reported,
+        List<Bug> reportedBugs,
         Map<String, Finding> regressions,
-        Map<Finding, StateTable> tables,
-        List<Program> samples,
-        List<State> hits,
+        Map<Finding, StateTable> stateTables,
+        List<Program> samplePrograms,
+        List<State> callsReachingPatch,
         BitSet ranOnBase) {
 
     /**
      * The signatures that excuse a failure by themselves. Empty if there is a base, since the base then decides what is
      * known.
      */
-    Set<String> listedFailures() {
-        return base == null ? baseline.stream().map(Signature::toString).collect(Collectors.toSet()) : Set.of();
+    Set<String> signaturesThatExcuseFailures() {
+        return base == null ? knownSignatures.stream().map(Signature::toString).collect(Collectors.toSet()) : Set.of();
     }
 
     /** Returns the reporter for failures that a released kernel may have too. It hides possible security bugs. */
-    public KernelFailures failures() {
-        return new KernelFailures(target, features, context, Redaction.Exposure.SAME_FAILURE);
+    public FailureReporter failureReporter() {
+        return new FailureReporter(target, features, context, Redaction.Exposure.SAME_FAILURE);
     }
 
     /** The work that both runners have done so far; see {@link Runner#cost}. */
@@ -82,16 +82,16 @@ public record KernelRun(
      * Reports a bug that a search strategy has found, and writes its counterexample. A new bug is dropped if it is only
      * a case of a bug that was reported earlier.
      */
-    public void report(Bug bug, String strategy) {
-        boolean needsOwnResult = bug.isKnown() || reported.stream().noneMatch(seen -> seen.covers(bug));
+    public void reportBug(Bug bug, String strategy) {
+        boolean needsOwnResult = bug.isKnown() || reportedBugs.stream().noneMatch(seen -> seen.covers(bug));
         if (needsOwnResult) {
-            TestResult test = new FailurePages(this).explain(failures().found(bug), bug);
-            boolean withheld = failures().of(bug).withheld(bug.finding());
+            TestResult test = new FailurePages(this).withPageStates(failureReporter().resultWithCounterexample(bug), bug);
+            boolean withheld = failureReporter().forBug(bug).isWithheld(bug.finding());
             if (!bug.attempts().isEmpty()) {
                 summary.detail(Topic.TRIAGE, TriageLog.text(test.name(), bug.attempts(), withheld));
             }
             // For a possible security bug, even the name of the strategy would hint at the trigger.
-            add(bug, withheld ? test : test.withDetail(test.detail().stripTrailing() + "\nFound by: " + strategy));
+            addBugResult(bug, withheld ? test : test.withDetail(test.detail().stripTrailing() + "\nFound by: " + strategy));
         }
     }
 
@@ -114,13 +114,13 @@ public record KernelRun(
     }
 
     /** Adds the result of a bug, and records it as a regression if the patch causes it and no baseline accepts it. */
-    void add(Bug bug, TestResult test) {
+    void addBugResult(Bug bug, TestResult test) {
         summary.add(test);
-        reported.add(bug);
-        if (failures().isOfPatch(bug) && !context.baseline().accepts(test.signature())) {
+        reportedBugs.add(bug);
+        if (failureReporter().isCausedByPatch(bug) && !context.baseline().accepts(test.signature())) {
             regressions.put(test.name(), bug.finding());
             // Failing programs go to the front of the samples.
-            samples.add(0, bug.finding().program());
+            samplePrograms.add(0, bug.finding().program());
         }
     }
 

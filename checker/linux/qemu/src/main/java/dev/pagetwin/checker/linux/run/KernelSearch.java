@@ -62,28 +62,28 @@ public final class KernelSearch {
      *
      * @param kernels the kernels that were built from the tree, with and without the patch
      * @param indexing null to search without an index
-     * @param features derives the features of the base from the features of the tested kernel
-     * @param policy how differences in behaviour from the base are reported
-     * @param incomplete given the kernel instructions that have run, tells whether too few changed lines are covered
+     * @param baseFeatures derives the features of the base from the features of the tested kernel
+     * @param changePolicy how differences in behaviour from the base are reported
+     * @param needsMoreCoverage given the kernel instructions that have run, tells whether too few changed lines are covered
      * @param firstTransitions transitions that are known to reach the patch, each given as the state after its call
-     * @param sourceFunctions the names of the functions that the patch changes in the source
+     * @param changedSourceFunctions the names of the functions that the patch changes in the source
      */
-    public record Tree(
+    public record TreeInputs(
             BuiltTree kernels,
             @Nullable Indexing indexing,
-            UnaryOperator<Capabilities> features,
-            ChangeResults.Policy policy,
-            Predicate<BitSet> incomplete,
+            UnaryOperator<Capabilities> baseFeatures,
+            ChangeResults.Policy changePolicy,
+            Predicate<BitSet> needsMoreCoverage,
             List<State> firstTransitions,
-            Set<String> sourceFunctions) {}
+            Set<String> changedSourceFunctions) {}
 
     /**
      * How a search gets the index, which lists the transitions that reach each function of the base.
      *
      * @param budget the work of building the index
-     * @param stepsBefore how long to search without the index before it is built; 0 to build it at once
+     * @param earlySearchSteps how long to search without the index before it is built; 0 to build it at once
      */
-    public record Indexing(SearchBudget budget, long stepsBefore) {}
+    public record Indexing(SearchBudget budget, long earlySearchSteps) {}
 
     /** The saved seed, reused by {@code --resume}. */
     private record Seed(long value) {}
@@ -106,7 +106,7 @@ public final class KernelSearch {
         if (resumeStore == null) {
             return run.context().seed();
         }
-        Seed saved = run.target().search().seeded() ? null : resumeStore.read("seed", Seed.class);
+        Seed saved = run.target().search().userGaveSeed() ? null : resumeStore.read("seed", Seed.class);
         long seed = saved == null ? run.context().seed() : saved.value;
         resumeStore.write("seed", new Seed(seed));
         return seed;
@@ -117,17 +117,17 @@ public final class KernelSearch {
      *
      * @param tree null for a kernel image
      * @return the transitions that ran changed code, each as the state after its call. A later search, for example on
-     *     a kernel with lockdep, can take them as its {@link Tree#firstTransitions}
+     *     a kernel with lockdep, can take them as its {@link TreeInputs#firstTransitions}
      */
-    public List<State> check(@Nullable Tree tree) {
+    public List<State> check(@Nullable TreeInputs tree) {
         List<KernelInput> counterexamples =
-                run.target().regressions().stream().map(KernelInputs::read).toList();
+                run.target().counterexampleFiles().stream().map(KernelInputs::read).toList();
         reportSkippedStrategies(run.target().search().strategies());
-        Predicate<BitSet> needsMoreCoverage = tree == null ? executed -> false : tree.incomplete;
+        Predicate<BitSet> needsMoreCoverage = tree == null ? executed -> false : tree.needsMoreCoverage;
         SearchDriver driver = new SearchDriver(run, new Triage(run, run.target().failFast()), needsMoreCoverage);
         Search search = new CheckPlanner(run, setup, tree, counterexamples).prepareSearch(seed, driver);
         SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
-        ChangeResults.Policy policy = tree == null ? ChangeResults.Policy.LENIENT : tree.policy;
+        ChangeResults.Policy policy = tree == null ? ChangeResults.Policy.LENIENT : tree.changePolicy;
         runAndReport(search, budget, driver, NO_DEPTH, policy);
         return transitionsThatRanPatch(search.corpus());
     }
@@ -200,7 +200,7 @@ public final class KernelSearch {
         Triage triage = driver.triage();
         // Hand this thread's booted guests over to the threads of the search.
         run.releaseVms();
-        OverallProgress.stage(context, SEARCH_PROGRESS);
+        OverallProgress.beginStage(context, SEARCH_PROGRESS);
         // Null if a failure or an interrupt has ended the search.
         Comparison comparison = driver.runToEnd(corpus, search.scheduler(), search.engine(), budget);
 
@@ -213,7 +213,7 @@ public final class KernelSearch {
 
         keepSamples(corpus);
         run.summary().detail(Topic.SEARCHED, "seed " + seed);
-        run.target().search().rerun().forEach(line -> run.summary().detail(Topic.RERUN, line));
+        run.target().search().rerunInstructions().forEach(line -> run.summary().detail(Topic.RERUN, line));
 
         run.summary().addReplayed(corpus.total().replayed());
         run.summary().reportMissingFeatures(run.features());
@@ -225,10 +225,10 @@ public final class KernelSearch {
         }
         List<Scheduler.Row> rows = search.scheduler().rows();
         // The search has finished without a new failure. Add a result that says whether it has tested enough to pass.
-        if (comparison != null && triage.allKnown()) {
+        if (comparison != null && triage.areAllBugsKnown()) {
             run.summary().add(SearchExtent.of(corpus, rows));
         }
-        new SearchReport(corpus, rows, search.starts(), depth, comparison, triage.allKnown(), triage.baseFailures())
+        new SearchReport(corpus, rows, search.starts(), depth, comparison, triage.areAllBugsKnown(), triage.baseFailures())
                 .addTo(run.summary(), changes);
         new FixedFailures(run).report(triage.baseFailures());
     }
@@ -240,7 +240,7 @@ public final class KernelSearch {
     private void keepSamples(Corpus corpus) {
         for (Corpus.Entry entry : corpus.entries()) {
             if (entry.transition().ranPatch() && entry.rank() <= MAX_SAMPLE_RANK) {
-                run.samples().add(entry.transition().program());
+                run.samplePrograms().add(entry.transition().program());
             }
         }
     }

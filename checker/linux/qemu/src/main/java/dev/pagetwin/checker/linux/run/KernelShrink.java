@@ -79,10 +79,10 @@ public record KernelShrink(KernelRun run) {
 
     /** Writes the shrunk counterexample under the file name of {@code input}, and reports how many calls are left. */
     private void writeShrunk(Finding original, Finding shrunk, Judgement judgement, Path input) {
-        KernelFailures failures = run.failures().of(run.asBug(shrunk, judgement));
+        FailureReporter failures = run.failureReporter().forBug(run.asBug(shrunk, judgement));
         boolean fromStdin = input.toString().equals("-");
         String name = fromStdin
-                ? KernelFailures.name(shrunk) + Counterexamples.EXTENSION
+                ? FailureReporter.baseFileName(shrunk) + Counterexamples.EXTENSION
                 : String.valueOf(input.getFileName());
         Path output = failures.path(shrunk, name);
         ShrunkFile evidence = new ShrunkFile(
@@ -93,7 +93,7 @@ public record KernelShrink(KernelRun run) {
         run.summary().add(evidence);
         if (evidence.written()) {
             run.summary().line(Topic.SHRUNK, evidence.message());
-            run.summary().reportFile(output, failures.withheld(shrunk));
+            run.summary().reportFile(output, failures.isWithheld(shrunk));
         }
     }
 }

@@ -18,18 +18,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param vm the guest of the kernel under test
  * @param base the guest of the kernel without the patch under test, or null; a failure that the base has too is not new
- * @param options the options that select this kernel, for the replay command
- * @param known the files that list this kernel's known failures, used unless the user gives {@code --baseline}
- * @param regressions the counterexamples that a check replays first
+ * @param replayOptions the options that select this kernel, for the replay command
+ * @param knownFailureFiles the files that list this kernel's known failures, used unless the user gives {@code --baseline}
+ * @param counterexampleFiles the counterexamples that a check replays first
  * @param failFast whether the search ends at the first new failure that is confirmed
  */
 public record KernelTarget(
         VmConfig vm,
         @Nullable VmConfig base,
-        String options,
-        List<Path> known,
+        String replayOptions,
+        List<Path> knownFailureFiles,
         SearchSettings search,
-        List<Path> regressions,
+        List<Path> counterexampleFiles,
         boolean verbose,
         boolean failFast)
         implements WholeKernel {

@@ -32,11 +32,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * injected fault, and collects the outcomes.
  *
  * <p>This class runs the {@link Sweep} on the kernel under test, and then on the base (the kernel without the patch) if
- * there is one. Failures go to {@link Triage}. {@link SweptTest} then turns the outcomes into test results.
+ * there is one. Failures go to {@link Triage}. {@link LitmusReporter} then turns the outcomes into test results.
  */
 final class LitmusRun {
     private final KernelRun run;
-    private final UserTests.@Nullable Built built;
+    private final UserTests.@Nullable TreeContext built;
     private final Debugger debugger;
     private final Triage triage;
 
@@ -46,7 +46,7 @@ final class LitmusRun {
     private final RunnableCases runnableCases;
 
     /** {@code built} is null for a kernel image. */
-    LitmusRun(KernelRun run, UserTests.@Nullable Built built, Debugger debugger, Litmus parsed) {
+    LitmusRun(KernelRun run, UserTests.@Nullable TreeContext built, Debugger debugger, Litmus parsed) {
         this.run = run;
         this.built = built;
         this.debugger = debugger;
@@ -83,7 +83,7 @@ final class LitmusRun {
         public void take(JobResult result) {
             if (watchesBase) {
                 for (JobResult.Failed failed : result.failures()) {
-                    triage.failsOnBase(
+                    triage.addFailureOfBase(
                             new Finding(failed.program(), failed.ours().get(0)));
                 }
             } else {
@@ -101,7 +101,7 @@ final class LitmusRun {
         /** Whether the sweep should stop, because a new bug was found or the user has interrupted the run. */
         @Override
         public boolean shouldStop() {
-            return triage.endedEarly();
+            return triage.hasEndedEarly();
         }
 
         @Override
@@ -128,7 +128,7 @@ final class LitmusRun {
             OutcomeTable<Sweep> table = sweep(exhaustive, progressShare);
             completed = !run.context().stop().shouldStop();
             run.runner().coverage().or(table.tested().results().coverage());
-            new SweptTest(run, built, debugger, triage, table).addToSummary(runnableCases.statements());
+            new LitmusReporter(run, built, debugger, triage, table).addToSummary(runnableCases.statements());
         } finally {
             triage.report(completed);
         }
@@ -142,14 +142,14 @@ final class LitmusRun {
      * @param earlierResults how many results the summary had before this test
      */
     private void annotateNewBug(int earlierResults) {
-        Bug bug = triage.newBug();
-        if (bug == null || triage.withholdsAny() || run.context().stop().shouldStop()) {
+        Bug bug = triage.firstNewBug();
+        if (bug == null || triage.hasPossibleSecurityBug() || run.context().stop().shouldStop()) {
             return;
         }
         List<TestResult> results = run.summary().tests();
         for (int i = earlierResults; i < results.size(); i++) {
-            if (results.get(i).name().equals(KernelFailures.name(bug.finding()))) {
-                results.set(i, debugger.annotate(results.get(i), bug));
+            if (results.get(i).name().equals(FailureReporter.baseFileName(bug.finding()))) {
+                results.set(i, debugger.withKernelLog(results.get(i), bug));
             }
         }
     }
@@ -165,14 +165,14 @@ final class LitmusRun {
                     engine,
                     new SweepListener(/* watchesBase= */ false),
                     /* checksLeaks= */ true);
-            OverallProgress.stage(run.context(), base == null ? progressShare : progressShare / 2);
+            OverallProgress.beginStage(run.context(), base == null ? progressShare : progressShare / 2);
             tested.run(test.cases(), exhaustive);
-            if (base == null || baseVm == null || triage.endedEarly()) {
+            if (base == null || baseVm == null || triage.hasEndedEarly()) {
                 return new OutcomeTable<>(test, tested, /* base= */ null);
             }
             // The base gets the other half of the share, which must be given as a part of what now remains of the bar:
             // (s / 2) / (1 - s / 2) = s / (2 - s).
-            OverallProgress.stage(run.context(), progressShare / (2 - progressShare));
+            OverallProgress.beginStage(run.context(), progressShare / (2 - progressShare));
             return new OutcomeTable<>(test, tested, sweepBase(baseVm, base, tested, exhaustive));
         }
     }
@@ -186,12 +186,12 @@ final class LitmusRun {
             if (!exhaustive) {
                 // Each sweep has tried only a sample of the preemption points, and may have missed an outcome by
                 // chance. So each sweep now looks for the outcomes that only the other sweep has seen.
-                unpatched.lookFor(tested);
-                tested.lookFor(unpatched);
+                unpatched.lookForOutcomesOf(tested);
+                tested.lookForOutcomesOf(unpatched);
             }
-            tested.confirmAgainst(unpatched);
+            tested.findNoiseAgainst(unpatched);
             base.coverage().or(unpatched.results().coverage());
-            run.samples().addAll(unpatched.results().samples());
+            run.samplePrograms().addAll(unpatched.results().samples());
             return unpatched;
         }
     }

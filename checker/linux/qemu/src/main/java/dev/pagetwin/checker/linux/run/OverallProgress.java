@@ -6,7 +6,7 @@ import dev.pagetwin.checker.common.result.RunContext;
 /**
  * Combines the progress of all stages of a run into one percentage, which never goes backwards.
  *
- * <p>Which stages will run is not known in advance. So each stage calls {@link #stage} to take a share of what is left.
+ * <p>Which stages will run is not known in advance. So each stage calls {@link #beginStage} to take a share of what is left.
  * For example, a stage that takes 0.5 when the run is at 40 % moves the bar from 40 % to 70 % as it reports its own
  * progress.
  */
@@ -30,7 +30,7 @@ public final class OverallProgress implements Progress {
     }
 
     /** Returns the context with an overall measure of progress, unless it has one already. */
-    public static RunContext in(RunContext context) {
+    public static RunContext addedTo(RunContext context) {
         return context.progress() instanceof OverallProgress
                 ? context
                 : context.withProgress(new OverallProgress(context.progress()));
@@ -40,7 +40,7 @@ public final class OverallProgress implements Progress {
      * Returns the progress for a further search. Its activities are prefixed with {@code name}, and its percentage
      * starts again at 0, since the first search has used up the bar.
      */
-    public static Progress further(RunContext context, String name) {
+    public static Progress restartedFor(RunContext context, String name) {
         return new OverallProgress(new Named(displayOf(context), name));
     }
 
@@ -79,13 +79,13 @@ public final class OverallProgress implements Progress {
     }
 
     /** Begins a stage that takes about this share of the remaining time. */
-    public static void stage(RunContext context, double share) {
+    public static void beginStage(RunContext context, double share) {
         if (context.progress() instanceof OverallProgress overall) {
-            overall.stage(share);
+            overall.beginStage(share);
         }
     }
 
-    synchronized void stage(double share) {
+    synchronized void beginStage(double share) {
         stageStart = position;
         stageLength = share * (1 - position);
     }

@@ -38,7 +38,7 @@ final class RunningProgram {
      * Returns the watcher of one run. A program runs several times, with different start times that vary its timing.
      * {@code runIndex} numbers those runs from 0.
      */
-    ProgramMonitor.Watcher at(int runIndex) {
+    ProgramMonitor.Watcher watcherOfRun(int runIndex) {
         long startNanos = nanoTime.getAsLong();
         return new ProgramMonitor.Watcher() {
             @Override

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.linux.run.budget.TriageAllowance;
-import dev.pagetwin.checker.linux.run.budget.Extension;
+import dev.pagetwin.checker.linux.run.budget.SearchExtension;
 import dev.pagetwin.checker.linux.run.budget.SearchClock;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>at an interrupt;
  *   <li>with {@code --fail-fast}, at the first new bug;
  *   <li>with {@code --for}, when the time is up; or
- *   <li>when its budget is used up, and {@link Extension} sees no reason to go on.
+ *   <li>when its budget is used up, and {@link SearchExtension} sees no reason to go on.
  * </ul>
  *
  * <p>Budgets are counted in steps, each a fixed number of guest instructions.
@@ -46,7 +46,7 @@ final class SearchDriver implements Scheduler.Listener {
     private final TriageAllowance allowance;
 
     // An early search may precede the main search. Each of the two starts with a new extension and a new clock.
-    private Extension extension = new Extension();
+    private SearchExtension extension = new SearchExtension();
     private SearchClock clock = new SearchClock(/* reusedSteps= */ () -> 0);
 
     SearchDriver(KernelRun run, Triage triage, Predicate<BitSet> needsMoreCoverage) {
@@ -82,7 +82,7 @@ final class SearchDriver implements Scheduler.Listener {
     /**
      * Runs the search to its end, and reports its bugs even if QEMU fails.
      *
-     * @return the confirmed differences from the base, or null if the search has {@link Triage#endedEarly ended early}
+     * @return the confirmed differences from the base, or null if the search has {@link Triage#hasEndedEarly ended early}
      */
     @Nullable
     Comparison runToEnd(Corpus corpus, Scheduler scheduler, Engine engine, SearchBudget budget) {
@@ -96,7 +96,7 @@ final class SearchDriver implements Scheduler.Listener {
             context.progress().at("confirming differences", /* steps= */ 0, /* max= */ 0);
             // Repeat the calls in which the two kernels have differed, to confirm the differences. These runs may show
             // further failures, which are judged as finds of the directed strategy.
-            Comparison comparison = triage.endedEarly() ? null : Comparison.of(corpus, context.stop());
+            Comparison comparison = triage.hasEndedEarly() ? null : Comparison.of(corpus, context.stop());
             if (comparison != null) {
                 triage.judge(Strategy.DIRECTED.toString(), comparison.failures());
             }
@@ -112,7 +112,7 @@ final class SearchDriver implements Scheduler.Listener {
     }
 
     private void startNewSearch(Engine engine) {
-        extension = new Extension();
+        extension = new SearchExtension();
         clock = new SearchClock(engine instanceof Journal journal ? journal::reused : () -> 0);
     }
 
@@ -122,14 +122,14 @@ final class SearchDriver implements Scheduler.Listener {
         extension.add(result);
         long judgingSteps = triage.judge(strategy.toString(), result.failures());
         // The search pays only for the steps that the allowance does not cover.
-        return allowance.charge(judgingSteps, triage.hasNewBug());
+        return allowance.payAndReturnRest(judgingSteps, triage.hasNewBug());
     }
 
     /** Whether the search should stop now: it has ended early, or the time of {@code --for} is up. */
     @Override
     public boolean shouldStop() {
         Duration time = context.budget().time();
-        return triage.endedEarly() || (time != null && clock.elapsedMillis() >= time.toMillis());
+        return triage.hasEndedEarly() || (time != null && clock.elapsedMillis() >= time.toMillis());
     }
 
     /** Whether to extend a search that has used up its default budget. */
@@ -137,11 +137,11 @@ final class SearchDriver implements Scheduler.Listener {
     public boolean wantsMore(Corpus corpus) {
         BitSet executed = (BitSet) corpus.total().coverage().clone();
         executed.or(run.runner().coverage());
-        String reasonToExtend = extension.reason(corpus, triage.hasUnconfirmedBug(), needsMoreCoverage.test(executed));
+        String reasonToExtend = extension.reasonToExtend(corpus, triage.hasUnconfirmedBug(), needsMoreCoverage.test(executed));
         if (triage.hasNewBug() || reasonToExtend == null) {
             return false;
         }
-        OverallProgress.stage(context, EXTENSION_PROGRESS);
+        OverallProgress.beginStage(context, EXTENSION_PROGRESS);
         run.summary().detail(Topic.BUDGET, "raised, for " + reasonToExtend);
         return true;
     }

@@ -18,20 +18,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * How and where the search on a kernel runs.
  *
  * @param mirror where a worker of the cluster fetches QEMU, if it has none
- * @param seeded whether the user has chosen the seed
+ * @param userGaveSeed whether the user has chosen the seed
  * @param strategies the strategies that a check runs
  * @param resume the directory of {@code --resume}, or null
  * @param cluster null to search in this process
- * @param rerun the lines of the report that say how to run the search again
+ * @param rerunInstructions the lines of the report that say how to run the search again
  */
 public record SearchSettings(
         KernelCache cache,
         Mirror mirror,
-        boolean seeded,
+        boolean userGaveSeed,
         Set<Strategy> strategies,
         @Nullable Path resume,
         @Nullable Cluster cluster,
-        List<String> rerun) {
+        List<String> rerunInstructions) {
     /** The seed of a search without {@code --seed}, and of every index. */
     public static final long DEFAULT_SEED = 0;
 
@@ -60,7 +60,7 @@ public record SearchSettings(
     }
 
     /** These settings without {@code --resume}. */
-    public SearchSettings unsaved() {
-        return new SearchSettings(cache, mirror, seeded, strategies, /* resume= */ null, cluster, rerun);
+    public SearchSettings withoutResume() {
+        return new SearchSettings(cache, mirror, userGaveSeed, strategies, /* resume= */ null, cluster, rerunInstructions);
     }
 }

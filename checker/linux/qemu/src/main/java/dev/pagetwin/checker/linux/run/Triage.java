@@ -51,7 +51,7 @@ final class Triage  {
         this.run = run;
         this.context = run.context();
         this.failFast = failFast;
-        this.interimFiles = new InterimFiles(run.failures());
+        this.interimFiles = new InterimFiles(run.failureReporter());
         this.bugs = new Bugs(run.judge(), interimFiles);
     }
 
@@ -63,14 +63,14 @@ final class Triage  {
             if (failsOnlyOnBase) {
                 Finding onBase = failure.theirs();
                 if (onBase != null) {
-                    failsOnBase(onBase);
+                    addFailureOfBase(onBase);
                 }
-            } else if (!endedEarly() && !repeatsKnownBug(failure)) {
+            } else if (!hasEndedEarly() && !repeatsKnownBug(failure)) {
                 showJudging(failure.ours().get(0));
                 bugs.add(failure.earlier(), failure.program(), failure.ours());
                 // A bug that has no strategy yet has just been added.
                 bugs.all().forEach(bug -> foundBy.putIfAbsent(bug.finding(), strategy));
-                hasNewBug = newBug() != null;
+                hasNewBug = firstNewBug() != null;
             }
         }
         // Remove the watcher that showJudging() has installed.
@@ -112,7 +112,7 @@ final class Triage  {
     }
 
     /** Records a failure that only the base has shown. The patch may have fixed it. */
-    void failsOnBase(Finding finding) {
+    void addFailureOfBase(Finding finding) {
         run.judge().noteFailureOnBase(finding);
         baseFailures.putIfAbsent(finding.failure().identity(), finding);
     }
@@ -124,15 +124,15 @@ final class Triage  {
      */
     void report(boolean completed) {
         for (Bug bug : bugs.all()) {
-            Bug withStacks = RaceStacks.addTo(bug, run.runner(), context.stop());
-            run.report(withStacks, String.valueOf(foundBy.get(bug.finding())));
+            Bug withStacks = RaceStacks.withStacks(bug, run.runner(), context.stop());
+            run.reportBug(withStacks, String.valueOf(foundBy.get(bug.finding())));
         }
-        interimFiles.end(completed).forEach(run.summary()::reportUnshrunkFile);
+        interimFiles.deleteAndReturnRemaining(completed).forEach(run.summary()::reportUnshrunkFile);
     }
 
     /** The first new bug that the file of {@code --baseline} does not accept, or null. Such a bug fails the run. */
     @Nullable
-    Bug newBug() {
+    Bug firstNewBug() {
         return bugs.all().stream()
                 .filter(bug -> bug.isNew()
                         && !context.baseline().accepts(bug.signature().toString()))
@@ -149,13 +149,13 @@ final class Triage  {
      * Whether the report withholds the details of any failure of either kernel, because that failure may be a security
      * bug of a released kernel.
      */
-    boolean withholdsAny() {
-        return bugs.all().stream().anyMatch(bug -> run.failures().of(bug).withheld(bug.finding()))
+    boolean hasPossibleSecurityBug() {
+        return bugs.all().stream().anyMatch(bug -> run.failureReporter().forBug(bug).isWithheld(bug.finding()))
                 || baseFailures().stream().anyMatch(finding -> Redaction.withholds(finding));
     }
 
     /** Whether every bug found so far is a known one. */
-    boolean allKnown() {
+    boolean areAllBugsKnown() {
         return bugs.all().stream().allMatch(Bug::isKnown);
     }
 
@@ -169,7 +169,7 @@ final class Triage  {
     }
 
     /** Whether a failure or an interrupt has ended the search. */
-    boolean endedEarly() {
+    boolean hasEndedEarly() {
         return context.stop().shouldStop() || (failFast && hasNewBug);
     }
 }

@@ -46,7 +46,7 @@ public record UserTests(
      * @param coverage maps the changed lines to instructions; null without a series
      * @param ranOnBase receives the instructions that programs run on the kernel without the series
      */
-    public record Built(BuiltTree kernels, @Nullable PatchCoverage coverage, BitSet ranOnBase) {}
+    public record TreeContext(BuiltTree kernels, @Nullable PatchCoverage coverage, BitSet ranOnBase) {}
 
     /**
      * Reads files, directories of litmus tests, or standard input for {@code -}.
@@ -109,7 +109,7 @@ public record UserTests(
      * Runs the litmus tests, and then the programs. {@code built} is null for a kernel image. The tests take
      * {@code progressShare} of the remaining progress.
      */
-    public void run(KernelRun run, @Nullable Built built, double progressShare) {
+    public void run(KernelRun run, @Nullable TreeContext built, double progressShare) {
         Debugger debugger = new Debugger(run, DebugRequest.NONE, built == null ? null : built.kernels());
         for (int i = 0; i < litmus.size() && !run.context().stop().shouldStop(); i++) {
             int testsLeft = litmus.size() - i;
@@ -130,7 +130,7 @@ public record UserTests(
     /**
      * Runs these tests, and then {@code search}. With {@code --fail-fast}, the search is skipped if a test has failed.
      */
-    public void runThenSearch(KernelRun run, @Nullable Built built, Runnable search) {
+    public void runThenSearch(KernelRun run, @Nullable TreeContext built, Runnable search) {
         run(run, built, SHARE_BEFORE_SEARCH);
         if (run.target().failFast() && run.summary().tests().stream().anyMatch(run.context()::fails)) {
             run.summary().line(Topic.SKIPPED, "the search, because of --fail-fast");

@@ -66,7 +66,7 @@ public sealed interface ComparisonEvidence extends Evidence {
     }
 
     /** A confirmed difference between base and patch that the specification allows. */
-    record BehaviourChange(String test, String difference, String signature, boolean strict)
+    record BehaviourChange(String test, String difference, String signature, boolean noFunctionalChange)
             implements ComparisonEvidence {
 
         @Override
@@ -106,11 +106,11 @@ public sealed interface ComparisonEvidence extends Evidence {
      * The result of {@code linux conform}, which makes the same calls on Linux and in the model. A "limit" is a
      * documented way in which the model differs from Linux.
      *
-     * @param unlisted the differences that no limit explains
-     * @param stale the limits that Linux did not show
+     * @param unexplainedDifferences the differences that no limit explains
+     * @param staleLimits the limits that Linux did not show
      */
     record ModelComparison(
-            String release, List<String> unlisted, List<String> stale, int calls, int differingCalls, int limits)
+            String release, List<String> unexplainedDifferences, List<String> staleLimits, int calls, int differingCalls, int limits)
             implements ComparisonEvidence {
         public static ModelComparison of(ConformanceReport report, String release) {
             return new ModelComparison(
@@ -129,12 +129,12 @@ public sealed interface ComparisonEvidence extends Evidence {
 
         @Override
         public String message() {
-            if (unlisted.isEmpty() && stale.isEmpty()) {
+            if (unexplainedDifferences.isEmpty() && staleLimits.isEmpty()) {
                 return "the model follows Linux " + release + " in " + Phrases.count(calls - differingCalls, "call")
                         + ". It differs in " + differingCalls + ", by " + Phrases.count(limits, "known limit") + ".";
             }
-            return Phrases.count(unlisted.size(), "new difference") + " from Linux " + release + ", and "
-                    + Phrases.count(stale.size(), "stale limit") + ".";
+            return Phrases.count(unexplainedDifferences.size(), "new difference") + " from Linux " + release + ", and "
+                    + Phrases.count(staleLimits.size(), "stale limit") + ".";
         }
     }
 }

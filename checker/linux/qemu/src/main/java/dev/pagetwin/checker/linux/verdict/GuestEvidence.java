@@ -97,7 +97,7 @@ public sealed interface GuestEvidence extends Evidence {
     record Prerequisites(Capabilities kernel) implements GuestEvidence {
         private static final List<Feature> SWAP_DEVICES = List.of(Feature.ZRAM, Feature.BRD, Feature.LOOP);
 
-        boolean swaps() {
+        boolean hasSwapDevice() {
             return SWAP_DEVICES.stream().anyMatch(kernel::has);
         }
 
@@ -113,14 +113,14 @@ public sealed interface GuestEvidence extends Evidence {
         @Override
         public String message() {
             // If a probe did not finish, the kernel may well have the feature. So say that first.
-            List<Feature> inQuestion = swaps() ? List.of(Feature.MTE) : SWAP_DEVICES;
+            List<Feature> inQuestion = hasSwapDevice() ? List.of(Feature.MTE) : SWAP_DEVICES;
             for (Feature feature : inQuestion) {
                 Capabilities.Reason reason = kernel.missing().get(feature);
                 if (reason != null && reason.cause() == Capabilities.Reason.Cause.UNFINISHED) {
                     return "the probe of " + feature.text() + " did not complete: " + reason;
                 }
             }
-            if (!swaps()) {
+            if (!hasSwapDevice()) {
                 return "the kernel cannot swap to zram, brd or loop (see --modules and setup --kconfig); with zram, "
                         + kernel.missing().get(Feature.ZRAM);
             }

@@ -17,16 +17,16 @@ public sealed interface ProgramEvidence extends Evidence {
      * A problem of a program. Either the kernel has failed while it ran, or the program itself reports a failure; then
      * {@code problem.failure()} is null.
      *
-     * @param inBase whether the program is a selftest that the base has too
-     * @param listed the signatures of the known failures of a kernel without a base
+     * @param isSelftestOfBase whether the program is a selftest that the base has too
+     * @param knownSignatures the signatures of the known failures of a kernel without a base
      */
     record ProgramProblem(
-            String test, ProgramJudgement.Problem problem, ProgramJudgement runs, boolean inBase, Set<String> listed)
+            String test, ProgramJudgement.Problem problem, ProgramJudgement runs, boolean isSelftestOfBase, Set<String> knownSignatures)
             implements ProgramEvidence {
         /** Whether the base has the same problem, and that clears the patch. */
         boolean isExcusedByBase() {
             // The test of a new interface fails on the base in any case, so that excuses nothing.
-            boolean newTestFails = problem.failure() == null && !inBase;
+            boolean newTestFails = problem.failure() == null && !isSelftestOfBase;
             return problem.blame() == ProgramJudgement.Blame.KNOWN
                     && !newTestFails
                     && runs.run().hasEnded();
@@ -39,11 +39,11 @@ public sealed interface ProgramEvidence extends Evidence {
 
         /** Whether an existing selftest reports a failure, and there is no base to show if it always did. */
         boolean isOldTestWithoutBase() {
-            return inBase && problem.failure() == null && runs.onBase() == null;
+            return isSelftestOfBase && problem.failure() == null && runs.onBase() == null;
         }
 
         boolean isListed() {
-            return listed.contains(signature());
+            return knownSignatures.contains(signature());
         }
 
         private String signature() {

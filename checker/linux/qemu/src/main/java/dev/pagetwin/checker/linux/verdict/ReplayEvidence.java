@@ -17,23 +17,23 @@ public sealed interface ReplayEvidence extends Evidence {
      * The replay of a file that records a behaviour change: a value that differed between the patched kernel and its
      * base, the kernel without the patch.
      *
-     * @param now the value on the kernel under test; null if the program has ended early
-     * @param was the value on the base, likewise; equal to {@code now} if there is no base
-     * @param strict whether {@code --no-functional-change} is given
+     * @param testedValue the value on the kernel under test; null if the program has ended early
+     * @param baseValue the value on the base, likewise; equal to {@code now} if there is no base
+     * @param noFunctionalChange whether {@code --no-functional-change} is given
      */
     record ReplayedChange(
             String test,
             Failure recorded,
-            @Nullable String now,
-            @Nullable String was,
+            @Nullable String testedValue,
+            @Nullable String baseValue,
             boolean hasBase,
-            boolean strict) implements ReplayEvidence {
+            boolean noFunctionalChange) implements ReplayEvidence {
         public boolean endedEarly() {
-            return now == null || was == null;
+            return testedValue == null || baseValue == null;
         }
 
         public boolean differs() {
-            return !endedEarly() && !Objects.equals(now, was);
+            return !endedEarly() && !Objects.equals(testedValue, baseValue);
         }
 
         @Override
@@ -41,9 +41,9 @@ public sealed interface ReplayEvidence extends Evidence {
             if (endedEarly()) {
                 return "the program does not run to its end";
             }
-            String value = recorded.subject() + " is " + now;
+            String value = recorded.subject() + " is " + testedValue;
             if (differs()) {
-                return value + ", and " + was + " on the base";
+                return value + ", and " + baseValue + " on the base";
             }
             return value + (hasBase ? " on both kernels" : "") + "; the file says: " + recorded.message();
         }

@@ -64,7 +64,7 @@ public final class VerdictTable {
                     .then(SKIP, "A patch may remove a knob. The probes find lost features."),
             otherwise(BootRegression.class).then(FAIL, "A request that works on the base must still work."),
             always(GuestError.class).then(INCONCLUSIVE, "A failure of QEMU says nothing about the kernel."),
-            when(Prerequisites.class, "the kernel has swap and MTE", kernel -> kernel.swaps() && kernel.hasMte())
+            when(Prerequisites.class, "the kernel has swap and MTE", kernel -> kernel.hasSwapDevice() && kernel.hasMte())
                     .then(PASS, "The tests can run."),
             otherwise(Prerequisites.class).then(INCONCLUSIVE, "Most tests need both."),
             // Some tests need features that the kernel lacks.
@@ -96,7 +96,7 @@ public final class VerdictTable {
             when(GainedFeature.class, "the base forbids the request", GainedFeature::wasForbidden)
                     .then(FAIL, "A check was lost."),
             otherwise(GainedFeature.class).then(PASS, "The feature is new."),
-            when(BehaviourChange.class, "--no-functional-change is given", BehaviourChange::strict)
+            when(BehaviourChange.class, "--no-functional-change is given", BehaviourChange::noFunctionalChange)
                     .then(FAIL, "The series claims to change nothing."),
             otherwise(BehaviourChange.class).then(PASS, "The specification allows both behaviours."),
             always(IncompleteComparison.class)
@@ -104,12 +104,12 @@ public final class VerdictTable {
             when(
                             ModelComparison.class,
                             "no limit explains a difference",
-                            model -> !model.unlisted().isEmpty())
+                            model -> !model.unexplainedDifferences().isEmpty())
                     .then(FAIL, "The model does not follow Linux."),
             when(
                             ModelComparison.class,
                             "a listed limit did not show",
-                            model -> !model.stale().isEmpty())
+                            model -> !model.staleLimits().isEmpty())
                     .then(FAIL, "A stale limit could hide a later difference."),
             otherwise(ModelComparison.class).then(PASS, "Each difference is a listed limit."),
             // Whether enough was tested
@@ -137,7 +137,7 @@ public final class VerdictTable {
             when(
                             ReplayedChange.class,
                             "the kernels differ under --no-functional-change",
-                            change -> change.differs() && change.strict())
+                            change -> change.differs() && change.noFunctionalChange())
                     .then(FAIL, "The series claims to change nothing."),
             otherwise(ReplayedChange.class).then(PASS, "The specification allows the value."),
             when(

@@ -151,18 +151,18 @@ class KernelSummaryTest {
         List<Long> percents = new ArrayList<>();
         OverallProgress progress =
                 new OverallProgress((activity, done, total) -> percents.add(total == 0 ? null : 100 * done / total));
-        progress.stage(0.5);
+        progress.beginStage(0.5);
         progress.at("building", 1, 2);
         progress.at("building, with more to do than expected", 1, 4);
         progress.at("building", 4, 4);
         progress.at("booting", 0, 0);
-        progress.stage(0.5);
+        progress.beginStage(0.5);
         progress.at("searching", 0, 100);
         progress.at("searching", 120, 100);
-        progress.stage(1);
+        progress.beginStage(1);
         progress.at("searching", 100, 200);
         assertThat(percents).containsExactly(25L, 25L, 50L, null, 50L, 75L, 87L);
-        OverallProgress.further(context().withProgress(progress), "again").at("searching", 0, 100);
+        OverallProgress.restartedFor(context().withProgress(progress), "again").at("searching", 0, 100);
         assertThat(percents).endsWith(0L);
     }
 

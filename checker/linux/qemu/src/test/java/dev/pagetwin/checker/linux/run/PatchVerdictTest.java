@@ -95,8 +95,8 @@ class PatchVerdictTest {
         Bug bug = new Bug(crash().signature(), new Judgement.New(crash()), 1, false);
         files.found(bug);
         assertThat(Directories.files(temp.resolve("out"))).hasSize(1);
-        Path written = failures().found(bug).counterexample();
-        files.end(true);
+        Path written = failures().resultWithCounterexample(bug).counterexample();
+        files.deleteAndReturnRemaining(true);
         assertThat(Directories.files(temp.resolve("out"))).containsExactly(written);
     }
 
@@ -104,12 +104,12 @@ class PatchVerdictTest {
     void aHarmlessFailureStaysPrivateIfItsProgramCrashesTheBase() {
         Finding loss = new Finding(Program.parse("setup; mmap"), Failure.of(Failure.Kind.LOST_DATA, 1, "made up"));
         Judgement known = new Judgement.Known(loss, Judgement.Rule.BASE_FAILS_TOO);
-        assertThat(failures().found(new Bug(loss.signature(), known, 1, false)).detail())
+        assertThat(failures().resultWithCounterexample(new Bug(loss.signature(), known, 1, false)).detail())
                 .contains("mmap");
-        assertThat(failures().found(new Bug(loss.signature(), known, 1, true)).detail())
+        assertThat(failures().resultWithCounterexample(new Bug(loss.signature(), known, 1, true)).detail())
                 .doesNotContain("mmap");
 
-        TestResult blamed = failures().found(new Bug(loss.signature(), new Judgement.New(loss), 1, true));
+        TestResult blamed = failures().resultWithCounterexample(new Bug(loss.signature(), new Judgement.New(loss), 1, true));
         assertThat(blamed.verdict()).isEqualTo(Verdict.FAIL);
         assertThat(blamed.detail()).doesNotContain("mmap");
         assertThat(temp.resolve("out")).doesNotExist();
@@ -121,7 +121,7 @@ class PatchVerdictTest {
                 Program.parse("setup; mmap"), new Failure(Failure.Kind.LEAK, "new objects", 0, "made up", "", null, 1));
         Judgement cache = new Judgement.Known(growth, Judgement.Rule.BOUNDED_CACHE);
         assertThat(failures()
-                        .found(new Bug(growth.signature(), cache, 1, false))
+                        .resultWithCounterexample(new Bug(growth.signature(), cache, 1, false))
                         .detail())
                 .contains("mmap")
                 .doesNotContain("security");
@@ -131,7 +131,7 @@ class PatchVerdictTest {
     void theInterimFilesOfAFailureArePrivateUntilTheBaseIsCleared() {
         InterimFiles files = new InterimFiles(failures());
         files.save(new Finding(Program.parse("setup; mmap; load"), Failure.of(Failure.Kind.LOST_DATA, 2, "made up")));
-        assertThat(files.end(/* whole= */ false)).hasSize(1);
+        assertThat(files.deleteAndReturnRemaining(/* whole= */ false)).hasSize(1);
         files.found(new Bug(crash().signature(), new Judgement.New(crash(), /* baseCleared= */ false), 1, false));
         assertThat(temp.resolve("out")).doesNotExist();
         files.found(new Bug(crash().signature(), new Judgement.New(crash()), 1, false));
@@ -148,12 +148,12 @@ class PatchVerdictTest {
                 ? new Judgement.New(crash())
                 : new Judgement.Unconfirmed(crash(), Judgement.Reason.DOES_NOT_REPEAT);
         Judgement judgement = known ? new Judgement.Known(crash(), Judgement.Rule.SAME_ON_BASE) : unknown;
-        return failures().found(new Bug(crash().signature(), judgement, 1, false));
+        return failures().resultWithCounterexample(new Bug(crash().signature(), judgement, 1, false));
     }
 
-    private KernelFailures failures() {
+    private FailureReporter failures() {
         VmConfig vm = new VmConfig(VmHost.PLAIN, temp, temp, 96);
-        return new KernelFailures(
+        return new FailureReporter(
                 new KernelTarget(
                         vm,
                         vm,

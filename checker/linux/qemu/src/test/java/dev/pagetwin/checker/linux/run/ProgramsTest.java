@@ -112,9 +112,9 @@ class ProgramsTest {
 
     @Test
     void blamesTheSeriesOnlyForItsOwnCompileErrors() {
-        assertThat(selftests("mm/a.c", "")).extracting(CompiledProgram::inBase).containsExactly(false);
+        assertThat(selftests("mm/a.c", "")).extracting(CompiledProgram::isSelftestOfBase).containsExactly(false);
         assertThat(selftests("mm/a.c", "old"))
-                .extracting(CompiledProgram::inBase)
+                .extracting(CompiledProgram::isSelftestOfBase)
                 .containsExactly(true);
         assertThat(selftests("x86/a.c", "")).isEmpty();
         assertThat(selftests("mm/a.h", "")).isEmpty();

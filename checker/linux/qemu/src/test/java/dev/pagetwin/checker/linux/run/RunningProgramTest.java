@@ -32,7 +32,7 @@ class RunningProgramTest implements Progress {
     @Test
     void showsWholeLinesOnceTheFirstRunHasTakenASecond() {
         RunningProgram program = new RunningProgram("a.c", context, /* showsOutput= */ true, nanoseconds::get);
-        ProgramMonitor.Watcher first = program.at(0);
+        ProgramMonitor.Watcher first = program.watcherOfRun(0);
 
         first.printed("one\n");
         assertThat(shown).isEmpty();
@@ -40,7 +40,7 @@ class RunningProgramTest implements Progress {
         nanoseconds.set(Duration.ofSeconds(1).toNanos());
         first.printed("tw");
         first.printed("o\u001b\nthr");
-        program.at(1).printed("again\n");
+        program.watcherOfRun(1).printed("again\n");
 
         assertThat(shown).containsExactly("  | one", "  | two?");
         assertThat(ProgramReport.excerpt(program.output())).containsExactly("  | one", "  | two?", "  | thr");

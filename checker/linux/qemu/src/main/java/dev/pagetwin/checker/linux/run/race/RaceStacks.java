@@ -32,7 +32,7 @@ public final class RaceStacks {
     /**
      * If the bug is new and its program has races, returns it with their stacks. Any other bug is returned unchanged.
      */
-    public static Bug addTo(Bug bug, Runner runner, Stop stop) {
+    public static Bug withStacks(Bug bug, Runner runner, Stop stop) {
         Finding finding = bug.finding();
         List<Integer> races = firstCallsOfLastRaces(finding.program());
         if (!bug.isNew() || races.isEmpty() || stop.shouldStop()) {

@@ -28,9 +28,9 @@ import java.util.function.BiFunction;
  * a difference from the unpatched kernel that the specification allows.)
  *
  * <ol>
- *   <li>During the searches, {@link Blame} and {@link ChangeBlame} {@link #ask register} a {@link Question} for each
+ *   <li>During the searches, {@link Blame} and {@link ChangeBlame} {@link #register register} a {@link CulpritQuery} for each
  *       test result to explain.
- *   <li>Bisection needs further kernel builds, so it waits until the verdict is known. Then {@link #answer} builds and
+ *   <li>Bisection needs further kernel builds, so it waits until the verdict is known. Then {@link #bisectAndExplain} builds and
  *       boots kernels from the middle of the series. Version N is the kernel with the first N patches applied. Each
  *       version is tested for all results whose bisection can use it.
  *   <li>The culprit is added to each test result.
@@ -45,7 +45,7 @@ final class Attribution {
     private static final int MAX_BUILDS_FOR_CHANGES = 1;
 
     private final RunContext context;
-    private final Map<TestKey, Question> queriesByTest = new HashMap<>();
+    private final Map<TestKey, CulpritQuery> queriesByTest = new HashMap<>();
 
     /** The lines about the bisection, for the complete report. */
     private final List<KernelReport.Note> notes = new ArrayList<>();
@@ -68,13 +68,13 @@ final class Attribution {
      * @param session the session that found the result; the symptom shows with the kernel config of this session
      * @param symptom tests whether a kernel shows the result
      * @param bisection the patches that are still suspected
-     * @param explain adds the culprit to the test result
+     * @param addCulprit adds the culprit to the test result
      */
-    record Question(
+    record CulpritQuery(
             Session session,
             Symptom symptom,
             Bisection bisection,
-            BiFunction<TestResult, Culprit, TestResult> explain) {
+            BiFunction<TestResult, Culprit, TestResult> addCulprit) {
         LinuxTarget target() {
             return session.kernels().target();
         }
@@ -85,7 +85,7 @@ final class Attribution {
     }
 
     /** Registers the result with this name and message for bisection, unless it is registered already. */
-    void ask(String test, String message, Question query) {
+    void register(String test, String message, CulpritQuery query) {
         queriesByTest.putIfAbsent(new TestKey(test, message), query);
     }
 
@@ -93,19 +93,19 @@ final class Attribution {
      * Bisects for each query, failures first, and returns the report with the culprits added. An interrupt or a
      * failed build makes the answers less precise, but never changes the verdict.
      */
-    KernelReport answer(KernelReport report) {
-        List<Question> failures = new ArrayList<>();
-        List<Question> changes = new ArrayList<>();
+    KernelReport bisectAndExplain(KernelReport report) {
+        List<CulpritQuery> failures = new ArrayList<>();
+        List<CulpritQuery> changes = new ArrayList<>();
         for (TestResult test : report.tests()) {
-            Question query = queriesByTest.get(TestKey.of(test));
+            CulpritQuery query = queriesByTest.get(TestKey.of(test));
             if (query != null) {
-                List<Question> group = test.isNewFailure() || test.isInconclusive() ? failures : changes;
+                List<CulpritQuery> group = test.isNewFailure() || test.isInconclusive() ? failures : changes;
                 group.add(query);
             }
         }
-        List<Question> queries = new ArrayList<>(failures);
+        List<CulpritQuery> queries = new ArrayList<>(failures);
         queries.addAll(changes);
-        for (Question query : queries) {
+        for (CulpritQuery query : queries) {
             while (deservesBuild(query, failures.contains(query))) {
                 if (kernelsBuilt == 0) {
                     // Show the verdict before the first build, which keeps the user waiting.
@@ -118,7 +118,7 @@ final class Attribution {
     }
 
     /** Whether to build another kernel for a query. Only the bisection of a failure is always completed. */
-    private boolean deservesBuild(Question query, boolean isFailure) {
+    private boolean deservesBuild(CulpritQuery query, boolean isFailure) {
         Bisection bisection = query.bisection();
         if (context.stop().shouldStop() || bisection.nextVersionToTest().isEmpty()) {
             return false;
@@ -130,9 +130,9 @@ final class Attribution {
     /**
      * Builds the version that the {@code leading} query needs next, and tests it for all queries that can use it.
      */
-    private void testNextVersion(Question leading, List<Question> queries) {
+    private void testNextVersion(CulpritQuery leading, List<CulpritQuery> queries) {
         int version = leading.bisection().nextVersionToTest().orElseThrow();
-        List<Question> servedQueries = queries.stream()
+        List<CulpritQuery> servedQueries = queries.stream()
                 .filter(query -> query.target().equals(leading.target())
                         && query.bisection().isWorthTesting(version))
                 .toList();
@@ -146,7 +146,7 @@ final class Attribution {
             Build build =
                     builder.build(series, series.patches().get(version - 1).after());
             progress.at("testing", /* steps= */ 0, /* max= */ 0);
-            for (Question query : servedQueries) {
+            for (CulpritQuery query : servedQueries) {
                 testVersion(query, version, guests.runner(query.session().vm(build)));
             }
         } catch (BadInput | Unsupported e) {
@@ -155,10 +155,10 @@ final class Attribution {
     }
 
     /** Tests whether one version shows the symptom of a query, and tells the bisection. */
-    private void testVersion(Question query, int version, Runner kernel) {
+    private void testVersion(CulpritQuery query, int version, Runner kernel) {
         try (kernel) {
             if (!context.stop().shouldStop()) {
-                Mark mark = query.symptom().on(kernel);
+                Mark mark = query.symptom().testKernel(kernel);
                 query.bisection().mark(version, mark);
             }
         } catch (Runner.Crash | GuestException | BadInput e) {
@@ -167,7 +167,7 @@ final class Attribution {
     }
 
     /** Marks a version as untestable, like {@code git bisect skip}, and notes the reason. */
-    private void skipVersion(Question query, int version, RuntimeException cause) {
+    private void skipVersion(CulpritQuery query, int version, RuntimeException cause) {
         // Ctrl-C makes any build fail, which says nothing about the patch.
         if (!context.stop().shouldStop()) {
             query.bisection().mark(version, Mark.UNTESTABLE);
@@ -180,9 +180,9 @@ final class Attribution {
 
     /** Returns a result with its culprit, or unchanged if there is no query for it. */
     private TestResult withCulprit(TestResult test) {
-        Question query = queriesByTest.get(TestKey.of(test));
+        CulpritQuery query = queriesByTest.get(TestKey.of(test));
         return query == null
                 ? test
-                : query.explain().apply(test, query.bisection().culprit());
+                : query.addCulprit().apply(test, query.bisection().culprit());
     }
 }

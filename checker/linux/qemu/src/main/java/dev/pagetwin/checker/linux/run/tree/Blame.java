@@ -75,7 +75,7 @@ final class Blame {
     List<TestResult> explain(@Nullable KernelRun run) {
         List<TestResult> results = new ArrayList<>();
         if (run != null) {
-            for (TestResult difference : pair.compareFeatures(run.features())) {
+            for (TestResult difference : pair.featureDifferences(run.features())) {
                 // A difference that passes is a feature that the series adds.
                 if (difference.verdict() == Verdict.PASS) {
                     pair.session().summary().line(Topic.NEW, difference.name() + " " + difference.message());
@@ -85,7 +85,7 @@ final class Blame {
             }
         }
         for (TestResult test : session.summary().tests()) {
-            results.add(explainResult(session.kernels().withLines(test), run));
+            results.add(explainResult(session.kernels().withSourceLines(test), run));
         }
         return results;
     }
@@ -132,7 +132,7 @@ final class Blame {
     /** Collects the evidence on a failing test program, and registers it for bisection. */
     private TestResult explainProgram(TestResult test, Finding finding, KernelRun run, BaseKernel base) {
         Path file = test.counterexample();
-        KernelCex cex = run.failures().cex(withSourceLines(finding), file == null ? Path.of(test.name()) : file);
+        KernelCex cex = run.failureReporter().cex(withSourceLines(finding), file == null ? Path.of(test.name()) : file);
         CoverageReport changedCodeOfLastProgram = changedCodeOf(finding::coverageOn, base);
         CoverageReport changedCodeOfEarlierPrograms = changedCodeOf(finding::earlierCoverageOn, base);
         // Some failures need earlier programs in the same boot. If the failing program runs no changed code, then an
@@ -141,7 +141,7 @@ final class Blame {
                 !finding.earlier().isEmpty() && changedCodeOfLastProgram.functionsThatRan().isEmpty();
         PatchReport.CodeThatRan ran = new PatchReport.CodeThatRan(
                 changedCodeOfEarlierPrograms, changedCodeOfLastProgram, blamesEarlier ? changedCodeOfEarlierPrograms : changedCodeOfLastProgram);
-        TestResult withPage = new FailurePages(run).withPage(test, finding, cex);
+        TestResult withPage = new FailurePages(run).withHtmlReport(test, finding, cex);
         StateTable pages = new FailurePages(run).table(finding);
         // The reproducer is tested on this session's guests, which are shut down by the time that bisection has found
         // the patch.
@@ -165,7 +165,7 @@ final class Blame {
             TestResult test, Symptom symptom, Hint hint, BiFunction<TestResult, Culprit, TestResult> explain) {
         Bisection bisection = new Bisection(session.series().patches(), hint);
         session.attribution()
-                .ask(test.name(), test.message(), new Attribution.Question(session, symptom, bisection, explain));
+                .register(test.name(), test.message(), new Attribution.CulpritQuery(session, symptom, bisection, explain));
         return test;
     }
 

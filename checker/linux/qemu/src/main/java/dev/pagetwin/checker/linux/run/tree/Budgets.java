@@ -35,7 +35,7 @@ record Budgets(Budget given, Set<Purpose> planned) {
     }
 
     /** The budget of the first search. */
-    Budget first() {
+    Budget forFirstSearch() {
         Long steps = given.steps();
         return steps == null ? given : new Budget(given.time(), share(steps, Purpose.FIRST, /* searches= */ 1));
     }
@@ -55,7 +55,7 @@ record Budgets(Budget given, Set<Purpose> planned) {
      * How the first search gets the base's index, which records the calls that reach each kernel function. Building it
      * is slow, so that search first tries for a while without it.
      */
-    KernelSearch.Indexing firstIndex() {
+    KernelSearch.Indexing indexingOfFirstSearch() {
         return new KernelSearch.Indexing(totalBudget().forIndex(), totalBudget().beforeIndex());
     }
 
@@ -63,7 +63,7 @@ record Budgets(Budget given, Set<Purpose> planned) {
      * How a further search gets the base's index: at once. The budget for building it is the same in all searches and
      * for all series, so that they find the same index in the cache.
      */
-    KernelSearch.Indexing index() {
+    KernelSearch.Indexing indexingOfFurtherSearch() {
         return new KernelSearch.Indexing(totalBudget().forIndex(), /* earlySearchSteps= */ 0);
     }
 

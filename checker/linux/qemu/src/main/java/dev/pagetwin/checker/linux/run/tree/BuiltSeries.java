@@ -72,12 +72,12 @@ record BuiltSeries(
      * Adds source files and line numbers to the stack traces in a result of the patched kernel. The result for a known
      * failure stays as it is.
      */
-    TestResult withLines(TestResult test) {
+    TestResult withSourceLines(TestResult test) {
         return test.known() ? test : test.withDetail(stacks.withSourceLines(test.detail()));
     }
 
     /** Whether lockdep checks the order of locks in the patched kernel. */
-    boolean provesLocking() {
+    boolean hasLockdep() {
         return Directories.text(patched.config()).contains("CONFIG_PROVE_LOCKING=y");
     }
 
@@ -93,7 +93,7 @@ record BuiltSeries(
 
     /** The base if it was built, and otherwise the patched kernel. */
     @Override
-    public Build first() {
+    public Build baseOrPatched() {
         return Objects.requireNonNullElse(base, patched);
     }
 }

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.ProgramSlice;
 import dev.pagetwin.checker.linux.report.SearchReport;
 import dev.pagetwin.checker.linux.report.Topic;
-import dev.pagetwin.checker.linux.run.KernelFailures;
+import dev.pagetwin.checker.linux.run.FailureReporter;
 import dev.pagetwin.checker.linux.series.patch.Bisection;
 import dev.pagetwin.checker.linux.series.patch.Bisection.Hint;
 import dev.pagetwin.checker.linux.series.patch.Culprit;
@@ -27,15 +27,15 @@ import java.util.function.Supplier;
  */
 record ChangeBlame(KernelPair pair) {
     /** Registers a change for bisection. Call the returned supplier only after {@link Attribution} has run. */
-    Supplier<String> ask(Change change) {
+    Supplier<String> registerForBisection(Change change) {
         Session session = pair.session();
         Hint hint = session.series().patches().size() == 1 ? Hint.NONE : likelyPatches(change);
         Bisection bisection = new Bisection(session.series().patches(), hint);
         session.attribution()
-                .ask(
-                        KernelFailures.name(change.counterexample()),
+                .register(
+                        FailureReporter.baseFileName(change.counterexample()),
                         SearchReport.headline(change),
-                        new Attribution.Question(
+                        new Attribution.CulpritQuery(
                                 session, Symptom.ofChange(change), bisection, ChangeBlame::withCulprit));
         return () -> bisection.culprit().text();
     }

@@ -42,7 +42,7 @@ record CoverageStage(KernelPair pair) {
 
     /** The coverage of added and deleted lines. */
     CoverageReport measure(SeriesResults results) {
-        CoverageReport added = pair.coverage().measure(results.ran());
+        CoverageReport added = pair.coverage().measure(results.ranOnPatched());
         BaseKernel base = pair.base();
         return base == null
                 ? DeletedLines.withoutBase(added)
@@ -63,7 +63,7 @@ record CoverageStage(KernelPair pair) {
             base.deletedLines()
                     .run(
                             new RunningBase(runner),
-                            sortByBootSettings(results.samples()),
+                            sortByBootSettings(results.samplePrograms()),
                             executed,
                             pair.session().context());
         } catch (GuestException | Runner.Crash e) {
@@ -80,7 +80,7 @@ record CoverageStage(KernelPair pair) {
     SeriesResults searchDeletedLines(SeriesResults earlier, Budgets budgets) {
         Session session = pair.session();
         BaseKernel base = pair.base();
-        if (base == null || !session.isUndecided(earlier)) {
+        if (base == null || !session.canStillPass(earlier)) {
             return earlier;
         }
         BitSet deletedCodeNotRun = base.deletedLines().instructionsNotRun(earlier.ranOnBase());
@@ -92,12 +92,12 @@ record CoverageStage(KernelPair pair) {
         session.summary().detail(Topic.BUDGET, "a further search of the base, for deleted lines that had not run");
         SeriesResults baseResults = searchBase(base, deletedCodeNotRun, earlier, budgets);
         SeriesResults results = earlier.plus(baseResults);
-        if (baseResults.hits().isEmpty() || !session.isUndecided(results)) {
+        if (baseResults.callsReachingPatch().isEmpty() || !session.canStillPass(results)) {
             return results;
         }
         Session furtherSession =
-                session.further("for deleted lines", budgets.forKnownCode(Budgets.Purpose.DELETED_LINES, SEARCH_COUNT));
-        SeriesResults patchedResults = pair.searchAgain(furtherSession, budgets.index(), results, baseResults.hits());
+                session.forFurtherSearch("for deleted lines", budgets.forKnownCode(Budgets.Purpose.DELETED_LINES, SEARCH_COUNT));
+        SeriesResults patchedResults = pair.rebootAndSearch(furtherSession, budgets.indexingOfFurtherSearch(), results, baseResults.callsReachingPatch());
         List<TestResult> changes = furtherSession.summary().changes();
         session.summary().addFurther(furtherSession.summary(), "for deleted lines", changes);
         // Of the second search's results, keep only the problems and the behaviour changes.
@@ -111,11 +111,11 @@ record CoverageStage(KernelPair pair) {
      */
     private SeriesResults searchBase(BaseKernel base, BitSet wanted, SeriesResults earlier, Budgets budgets) {
         Session furtherSession = pair.session()
-                .further("for deleted lines", budgets.forNewCode(Budgets.Purpose.DELETED_LINES, SEARCH_COUNT));
+                .forFurtherSearch("for deleted lines", budgets.forNewCode(Budgets.Purpose.DELETED_LINES, SEARCH_COUNT));
         Predicate<BitSet> needsMoreCoverage = executed -> !hasEnoughCoverage(earlier.plusRanOnBase(executed));
-        KernelSearch.Tree tree = new KernelSearch.Tree(
+        KernelSearch.TreeInputs tree = new KernelSearch.TreeInputs(
                 furtherSession.kernels(),
-                budgets.index(),
+                budgets.indexingOfFurtherSearch(),
                 UnaryOperator.identity(),
                 ChangeResults.Policy.LENIENT,
                 needsMoreCoverage,
@@ -142,7 +142,7 @@ record CoverageStage(KernelPair pair) {
 
     /** Whether enough changed lines have run for {@code --fail-under}. */
     private boolean hasEnoughCoverage(SeriesResults results) {
-        return VerdictTable.passes(new LineCoverage(pair.session().request().gate(), measure(results)));
+        return VerdictTable.passes(new LineCoverage(pair.session().request().coverageGate(), measure(results)));
     }
 
     /** Groups the programs by the boot settings that they need, since each change of these settings may cost a boot. */

@@ -92,13 +92,13 @@ record KernelPair(
     /**
      * Runs a command on the patched kernel. Returns its coverage, and its results as {@link Blame} has explained them.
      */
-    SeriesResults test(Consumer<KernelRun> command) {
+    SeriesResults runAndBlame(Consumer<KernelRun> command) {
         KernelRun run = session.run(vm, patched, base, command);
         if (run == null) {
             // The kernel has failed at boot, or while its features were detected.
             session.summary().endAtBoot();
         }
-        OverallProgress.stage(session.context(), BLAME_PROGRESS);
+        OverallProgress.beginStage(session.context(), BLAME_PROGRESS);
         // Copy the coverage first: the runs that assign blame do not count as tests of the series.
         BitSet executed = (BitSet) patched.coverage().clone();
         List<TestResult> tests = new ArrayList<>(new Blame(this, executed).explain(run));
@@ -106,13 +106,13 @@ record KernelPair(
             tests.add(VerdictTable.judge(new OnlySkips()));
         }
         return run == null
-                ? SeriesResults.NONE.withTests(tests).plusRan(executed)
+                ? SeriesResults.NONE.withTests(tests).plusRanOnPatched(executed)
                 : new SeriesResults(
                         tests,
                         executed,
                         run.ranOnBase(),
-                        run.samples(),
-                        run.hits(),
+                        run.samplePrograms(),
+                        run.callsReachingPatch(),
                         run.judge().baseFailures());
     }
 
@@ -125,33 +125,33 @@ record KernelPair(
      * @param firstCalls calls that are known to reach the changed code, which the search makes first
      */
     void search(KernelRun run, KernelSearch.@Nullable Indexing index, SeriesResults earlier, List<State> firstCalls) {
-        CoverageGate gate = session.request().gate();
+        CoverageGate gate = session.request().coverageGate();
         Predicate<BitSet> needsMoreCoverage = executed ->
-                gate.wantsMoreSearch(coverage.measure(earlier.plusRan(executed).ran()));
-        KernelSearch.Tree tree = new KernelSearch.Tree(
+                gate.wantsMoreSearch(coverage.measure(earlier.plusRanOnPatched(executed).ranOnPatched()));
+        KernelSearch.TreeInputs tree = new KernelSearch.TreeInputs(
                 session.kernels(),
                 index,
                 this::baseFeatures,
-                policy(),
+                changePolicy(),
                 needsMoreCoverage,
                 firstCalls,
                 coverage.changedFunctions());
-        run.hits().addAll(new KernelSearch(run).check(tree));
+        run.callsReachingPatch().addAll(new KernelSearch(run).check(tree));
     }
 
     /** Boots the patched kernel again for a further session, and searches it against the same base. */
-    SeriesResults searchAgain(Session further, KernelSearch.Indexing index, SeriesResults earlier, List<State> firstCalls) {
-        return testAgain(further, earlier, (pair, run) -> pair.search(run, index, earlier, firstCalls));
+    SeriesResults rebootAndSearch(Session further, KernelSearch.Indexing index, SeriesResults earlier, List<State> firstCalls) {
+        return rebootAndRun(further, earlier, (pair, run) -> pair.search(run, index, earlier, firstCalls));
     }
 
     /** Boots the patched kernel again for a further session, and runs a command against the same base. */
-    SeriesResults testAgain(Session further, SeriesResults earlier, BiConsumer<KernelPair, KernelRun> command) {
+    SeriesResults rebootAndRun(Session further, SeriesResults earlier, BiConsumer<KernelPair, KernelRun> command) {
         try (Guests guests = new Guests()) {
             VmConfig furtherVm = further.vm(further.kernels().patched()).withChangedCode(vm.changedCode());
             KernelPair pair = new KernelPair(further, coverage, furtherVm, guests.runner(furtherVm), base);
-            return pair.test(run -> {
+            return pair.runAndBlame(run -> {
                 // Pass on the failures of the base that the earlier sessions have found.
-                run.judge().learnFromEarlierSearches(earlier.ofBase());
+                run.judge().learnFromEarlierSearches(earlier.baseFailures());
                 command.accept(pair, run);
             });
         }
@@ -160,12 +160,12 @@ record KernelPair(
     /**
      * How a search reports behaviour changes. Under {@code --no-functional-change}, this also reports a missing base.
      */
-    ChangeResults.Policy policy() {
+    ChangeResults.Policy changePolicy() {
         boolean strict = session.request().noFunctionalChange();
         if (strict && base == null) {
             session.summary().add(new IncompleteComparison(/* hasBase= */ false, /* comparedTransitions= */ 0));
         }
-        return new ChangeResults.Policy(strict, new ChangeBlame(this)::ask);
+        return new ChangeResults.Policy(strict, new ChangeBlame(this)::registerForBisection);
     }
 
     /** The features of the base. Without a base, returns {@code patchedFeatures}. */
@@ -174,7 +174,7 @@ record KernelPair(
     }
 
     /** A result for each feature in which the two kernels differ. */
-    List<TestResult> compareFeatures(Capabilities patchedFeatures) {
+    List<TestResult> featureDifferences(Capabilities patchedFeatures) {
         List<TestResult> results = new ArrayList<>();
         for (Evidence difference : ComparisonEvidence.ofFeatures(baseFeatures(patchedFeatures), patchedFeatures)) {
             if (difference instanceof ComparisonEvidence.GainedFeature gained
@@ -202,7 +202,7 @@ record KernelPair(
     }
 
     /** What the user's tests need to know of these kernels. */
-    UserTests.Built forUserTests(KernelRun run) {
-        return new UserTests.Built(session.kernels(), coverage, run.ranOnBase());
+    UserTests.TreeContext forUserTests(KernelRun run) {
+        return new UserTests.TreeContext(session.kernels(), coverage, run.ranOnBase());
     }
 }

@@ -95,7 +95,7 @@ final class LinuxRun {
                     run -> new KernelSearch(run).explore(request, ChangeResults.Policy.LENIENT), DEFAULT_PASS_MESSAGE);
         }
         KernelPair pair = KernelPair.bootForSearch(session, readCoverage(), guests);
-        return testOnce(pair, run -> new KernelSearch(run).explore(request, pair.policy()));
+        return testOnce(pair, run -> new KernelSearch(run).explore(request, pair.changePolicy()));
     }
 
     /** Runs saved counterexamples or programs again. */
@@ -132,11 +132,11 @@ final class LinuxRun {
     private KernelReport testOnce(KernelPair pair, Consumer<KernelRun> command) {
         CoverageStage coverageStage = new CoverageStage(pair);
 
-        SeriesResults results = pair.test(command);
+        SeriesResults results = pair.runAndBlame(command);
         // Cover the deleted lines, by running sample programs on the base.
         results = coverageStage.runSamplesOnBase(results);
         results = results.plusTests(modelFailures);
-        new LockdepStage(session).skip(results, "this command needs --lockdep for that");
+        new LockdepStage(session).reportSkipped(results, "this command needs --lockdep for that");
         return new SeriesReporter(session).report(results.tests(), coverageStage.measure(results), SeriesReporter.PASSED);
     }
 
@@ -146,14 +146,14 @@ final class LinuxRun {
         VmConfig vm = session.vm(kernels.patched());
         session.run(vm, guests.runner(vm), /* base= */ null, command);
         List<TestResult> withLineNumbers =
-                summary.tests().stream().map(kernels::withLines).toList();
+                summary.tests().stream().map(kernels::withSourceLines).toList();
         return summary.report(withLineNumbers, session.context(), passMessage);
     }
 
     /** Searches a tree that has no patches. There is no changed code to aim at, so all inputs for that are empty. */
     private void searchWithoutSeries(KernelRun run) {
         new KernelSearch(run)
-                .check(new KernelSearch.Tree(
+                .check(new KernelSearch.TreeInputs(
                         kernels,
                         /* indexing= */ null,
                         /* baseFeatures= */ UnaryOperator.identity(),
@@ -164,7 +164,7 @@ final class LinuxRun {
     }
 
     /** Tells the user's tests about the kernel that they run on, for a tree without patches. */
-    private UserTests.Built forUserTests(KernelRun run) {
-        return new UserTests.Built(kernels, /* coverage= */ null, run.ranOnBase());
+    private UserTests.TreeContext forUserTests(KernelRun run) {
+        return new UserTests.TreeContext(kernels, /* coverage= */ null, run.ranOnBase());
     }
 }

@@ -28,10 +28,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the options. {@link OpenSeries} does the builds, and {@link LinuxRun} the tests.
  *
  * @param setup provides QEMU and the compilers
- * @param regressions the counterexamples that a check replays first
+ * @param counterexampleFiles the counterexamples that a check replays first
  * @param model tests the changed C files that can run in the model
  */
-public record LinuxTarget(Request request, Setup setup, SearchSettings search, List<Path> regressions, ModelCheck model)
+public record LinuxTarget(Request request, Setup setup, SearchSettings search, List<Path> counterexampleFiles, ModelCheck model)
         implements WholeKernel {
     /**
      * The user's options.
@@ -41,7 +41,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
      * @param addLockdep whether a series that changes locking is also checked on kernels with lockdep
      * @param append further parameters for the kernel's command line
      * @param settings the sysfs and sysctl files to write, from {@code --set}
-     * @param words the options that select this kernel, for the replay command
+     * @param replayOptions the options that select this kernel, for the replay command
      * @param failUnder the percentage of the changed lines that must run
      * @param lcov the file that gets the coverage, or null
      * @param noFunctionalChange whether a behaviour change is a failure
@@ -54,13 +54,13 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
             boolean addLockdep,
             String append,
             List<Setting> settings,
-            String words,
+            String replayOptions,
             int failUnder,
             @Nullable Path lcov,
             boolean verbose,
             boolean failFast,
             boolean noFunctionalChange) {
-        CoverageGate gate() {
+        CoverageGate coverageGate() {
             return new CoverageGate(failUnder);
         }
 
@@ -83,7 +83,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
                     /* addLockdep= */ false,
                     append,
                     settings,
-                    words + " --lockdep",
+                    replayOptions + " --lockdep",
                     failUnder,
                     lcov,
                     verbose,
@@ -94,7 +94,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
 
     /** The same tree and series, built with lockdep. */
     LinuxTarget withLockdep() {
-        return new LinuxTarget(request.withLockdep(), setup, search, regressions, model);
+        return new LinuxTarget(request.withLockdep(), setup, search, counterexampleFiles, model);
     }
 
     KernelBuilder builder(RunContext context) {

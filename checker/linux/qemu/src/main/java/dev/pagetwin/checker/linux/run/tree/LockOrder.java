@@ -67,7 +67,7 @@ final class LockOrder {
             // Lockdep turns itself off after a report. So start over, and run the sequence without this program.
             runner.run(sinceBoot, new Program(DEFAULT_SETUP, List.of()), /* profile= */ false);
         }
-        bugs.all().forEach(bug -> run.report(bug, "lockdep"));
+        bugs.all().forEach(bug -> run.reportBug(bug, "lockdep"));
     }
 
     /**

@@ -46,7 +46,7 @@ final class LockdepStage {
 
     LockdepStage(Session session) {
         this.session = session;
-        this.lockChange = session.kernels().provesLocking()
+        this.lockChange = session.kernels().hasLockdep()
                 ? null
                 : LockChange.firstIn(session.series().changes());
     }
@@ -57,8 +57,8 @@ final class LockdepStage {
     }
 
     /** Says that lock order was not checked, if the series changes locking and has not failed. */
-    void skip(SeriesResults results, String reason) {
-        if (lockChange != null && session.isUndecided(results)) {
+    void reportSkipped(SeriesResults results, String reason) {
+        if (lockChange != null && session.canStillPass(results)) {
             session.summary().line(Topic.SKIPPED, "lockdep, although the series changes " + lockChange + ": " + reason);
             session.summary().caveat("lock order was not checked");
         }
@@ -70,12 +70,12 @@ final class LockdepStage {
      * @param coverageWithoutLockdep the changed lines that have run without lockdep
      */
     SeriesResults run(SeriesResults earlier, CoverageReport coverageWithoutLockdep, UserTests tests, Budgets budgets) {
-        if (!isPlanned() || !session.isUndecided(earlier)) {
-            skip(earlier, "--no-lockdep was given");
+        if (!isPlanned() || !session.canStillPass(earlier)) {
+            reportSkipped(earlier, "--no-lockdep was given");
             return earlier;
         }
         Budget budget = budgets.forKnownCode(Budgets.Purpose.LOCKDEP, /* searches= */ 1);
-        Session lockdepSession = session.further(STAGE_LABEL, budget);
+        Session lockdepSession = session.forFurtherSearch(STAGE_LABEL, budget);
         LinuxTarget target = session.kernels().target().withLockdep();
         try (KernelBuilder builder = target.builder(lockdepSession.context());
                 Guests guests = new Guests()) {
@@ -85,12 +85,12 @@ final class LockdepStage {
             }
             KernelPair pair = KernelPair.boot(lockdepSession.withKernels(kernels), kernels.coverage(), guests);
             if (pair.base() == null) {
-                skip(earlier, "the base does not boot with it");
+                reportSkipped(earlier, "the base does not boot with it");
                 return earlier;
             }
             SeriesResults lockdepResults = test(pair, tests, earlier, budget);
-            if (session.isUndecided(lockdepResults)) {
-                reportCoverage(pair.coverage().measure(lockdepResults.ran()), coverageWithoutLockdep);
+            if (session.canStillPass(lockdepResults)) {
+                reportCoverage(pair.coverage().measure(lockdepResults.ranOnPatched()), coverageWithoutLockdep);
             } else {
                 session.summary().line(Topic.LOCKDEP, "ran because of " + lockChange);
             }
@@ -106,12 +106,12 @@ final class LockdepStage {
     private @Nullable BuiltSeries build(
             LinuxTarget target, KernelBuilder builder, RunContext context, SeriesResults earlier) {
         Series series = session.series();
-        OverallProgress.stage(context, BUILD_PROGRESS);
+        OverallProgress.beginStage(context, BUILD_PROGRESS);
         Build base;
         try {
             base = builder.build(series, series.base());
         } catch (BadInput e) {
-            skip(earlier, "the base does not build with it, " + e.lines().get(0));
+            reportSkipped(earlier, "the base does not build with it, " + e.lines().get(0));
             return null;
         }
         return new BuiltSeries(target, series, builder, base, builder.build(series, series.patched()));
@@ -125,8 +125,8 @@ final class LockdepStage {
             return SeriesResults.NONE;
         }
         Session lockdepSession =
-                session.further(STAGE_LABEL, budget).withKernels(pair.session().kernels());
-        SeriesResults lockdepResults = pair.testAgain(
+                session.forFurtherSearch(STAGE_LABEL, budget).withKernels(pair.session().kernels());
+        SeriesResults lockdepResults = pair.rebootAndRun(
                 lockdepSession,
                 earlier,
                 (lockdepPair, run) -> tests.runThenSearch(
@@ -142,11 +142,11 @@ final class LockdepStage {
      * the report says that their lock order was not checked.
      */
     private void search(KernelPair pair, KernelRun run, SeriesResults earlier) {
-        new LockOrder(run).check(earlier.hits());
+        new LockOrder(run).check(earlier.callsReachingPatch());
         if (run.regressions().isEmpty()) {
-            pair.search(run, /* index= */ null, SeriesResults.NONE, earlier.hits());
+            pair.search(run, /* index= */ null, SeriesResults.NONE, earlier.callsReachingPatch());
         }
-        List<String> reportsOfBase = run.reported().stream()
+        List<String> reportsOfBase = run.reportedBugs().stream()
                 .filter(bug -> bug.isKnown() && bug.finding().failure().crashed())
                 .map(bug -> bug.finding().failure().title())
                 .distinct()

@@ -39,7 +39,7 @@ record ModelStage(ModelCheck model, KernelSummary summary) {
     private List<TestResult> check(String path, Path tree, Series series, RunContext context) {
         String file = nameOf(path);
         try {
-            RunContext named = context.withProgress(OverallProgress.further(context, file + " in the model"));
+            RunContext named = context.withProgress(OverallProgress.restartedFor(context, file + " in the model"));
             RunResult result = model.check(path, tree, series, named);
             describe(file, result);
             return result.tests().stream().filter(TestResult::isNewFailure).toList();

@@ -70,7 +70,7 @@ final class OpenSeries implements OpenKernel {
      * Prepares the kernels and the tests, and passes them to a command. Bad input is reported before anything boots.
      */
     RunResult run(UserTests userTests, RunContext givenContext, BiFunction<LinuxRun, UserTests, RunResult> command) {
-        RunContext context = OverallProgress.in(givenContext);
+        RunContext context = OverallProgress.addedTo(givenContext);
         KernelSummary summary = new KernelSummary();
         try {
             BuiltSeries built = kernels;
@@ -91,7 +91,7 @@ final class OpenSeries implements OpenKernel {
      * anything is fetched or built. The selftests that the series changes are added to the user's tests.
      */
     RunResult check(UserTests userTests, RunContext givenContext) {
-        RunContext context = OverallProgress.in(givenContext);
+        RunContext context = OverallProgress.addedTo(givenContext);
         LinuxTarget.Request request = target.request();
         KernelSummary summary = new KernelSummary();
         try {

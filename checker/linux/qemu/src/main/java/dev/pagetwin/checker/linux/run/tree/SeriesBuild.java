@@ -38,14 +38,14 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
      * @throws Unsupported if neither kernel builds
      */
     BuiltSeries build(RunContext context) {
-        OverallProgress.stage(context, FIRST_BUILD_PROGRESS);
+        OverallProgress.beginStage(context, FIRST_BUILD_PROGRESS);
         Build base = null;
         if (!series.patches().isEmpty()) {
             // Compile the changed files first, so that an error in them shows before the long build of the base.
             builder.compileChanged(series);
             try {
                 base = builder.build(series, series.base());
-                OverallProgress.stage(context, SECOND_BUILD_PROGRESS);
+                OverallProgress.beginStage(context, SECOND_BUILD_PROGRESS);
             } catch (BadInput baseError) {
                 reportBrokenBase(baseError);
                 return reportBuilds(/* base= */ null, buildDespiteBrokenBase(baseError));

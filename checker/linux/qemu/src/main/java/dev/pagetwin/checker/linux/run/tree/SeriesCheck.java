@@ -42,7 +42,7 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
         }
         if (isNoChangedCodeBuilt) {
             // The verdict is then INCONCLUSIVE whatever a search finds, unless --fail-under requires no coverage.
-            return VerdictTable.passes(new LineCoverage(session.request().gate(), lines));
+            return VerdictTable.passes(new LineCoverage(session.request().coverageGate(), lines));
         }
         return true;
     }
@@ -65,14 +65,14 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
         LockdepStage lockdep = new LockdepStage(session);
         Budgets budgets = planBudgets(pair, lockdep);
 
-        KernelPair firstPair = pair.withBudget(budgets.first());
-        SeriesResults results = firstPair.test(run -> runFirstSearch(firstPair, run, tests, budgets));
+        KernelPair firstPair = pair.withBudget(budgets.forFirstSearch());
+        SeriesResults results = firstPair.runAndBlame(run -> runFirstSearch(firstPair, run, tests, budgets));
 
         results = coverageStage.runSamplesOnBase(results);
         results = coverageStage.searchDeletedLines(results, budgets);
         results = results.plusTests(modelFailures);
 
-        CoverageReport coverageWithoutLockdep = coverage.measure(results.ran());
+        CoverageReport coverageWithoutLockdep = coverage.measure(results.ranOnPatched());
         results = lockdep.run(results, coverageWithoutLockdep, tests, budgets);
         return new SeriesReporter(session)
                 .report(results.tests(), coverageStage.measure(results), SeriesReporter.PASSED);
@@ -101,14 +101,14 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
                 run,
                 pair.forUserTests(run),
                 () -> pair.search(
-                        run, budgets.firstIndex(), /* earlier= */ SeriesResults.NONE, /* firstCalls= */ List.of()));
-        if (session.kernels().provesLocking() && run.regressions().isEmpty()) {
-            new LockOrder(run).check(run.hits());
+                        run, budgets.indexingOfFirstSearch(), /* earlier= */ SeriesResults.NONE, /* firstCalls= */ List.of()));
+        if (session.kernels().hasLockdep() && run.regressions().isEmpty()) {
+            new LockOrder(run).check(run.callsReachingPatch());
         }
     }
 
     /** Whether the kernels differ in a feature in a way that fails the run, as when the patch breaks zswap. */
     private boolean hasFailingFeatureDifference(KernelPair pair, KernelRun run) {
-        return pair.compareFeatures(run.features()).stream().anyMatch(session.context()::fails);
+        return pair.featureDifferences(run.features()).stream().anyMatch(session.context()::fails);
     }
 }

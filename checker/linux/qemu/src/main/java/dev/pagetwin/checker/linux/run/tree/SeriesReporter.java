@@ -36,10 +36,10 @@ record SeriesReporter(Session session) {
         writeLcov(coverage);
         RunContext context = session.context();
         List<TestResult> withCoverage =
-                summary.addCoverage(results, coverage, session.request().gate(), context.stop());
+                summary.addCoverage(results, coverage, session.request().coverageGate(), context.stop());
         KernelReport decided = summary.report(withCoverage, context, passMessage);
         // Prints the verdict, and then finds the patch that causes each failure.
-        return session.attribution().answer(decided);
+        return session.attribution().bisectAndExplain(decided);
     }
 
     /** Writes the coverage in lcov's format, if the user has named a file for it. */

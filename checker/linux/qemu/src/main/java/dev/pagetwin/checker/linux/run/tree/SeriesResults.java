@@ -12,46 +12,46 @@ import java.util.List;
  * The test results and the coverage that have accumulated for a series. Each stage of {@link LinuxRun} takes this
  * value, and returns a copy with its own results added. "The base" is the kernel without the series.
  *
- * @param ran the instructions that the patched kernel has run; never modified
+ * @param ranOnPatched the instructions that the patched kernel has run; never modified
  * @param ranOnBase the instructions that the base has run; never modified
- * @param samples a few programs that represent the searches: the failing ones, and some for each path through the patch
- * @param hits the calls that ran changed code, each as the state that it leads to; another search can start from them
- * @param ofBase the failures that the base has shown
+ * @param samplePrograms a few programs that represent the searches: the failing ones, and some for each path through the patch
+ * @param callsReachingPatch the calls that ran changed code, each as the state that it leads to; another search can start from them
+ * @param baseFailures the failures that the base has shown
  */
 record SeriesResults(
         List<TestResult> tests,
-        BitSet ran,
+        BitSet ranOnPatched,
         BitSet ranOnBase,
-        List<Program> samples,
-        List<State> hits,
-        BaseFailures ofBase) {
+        List<Program> samplePrograms,
+        List<State> callsReachingPatch,
+        BaseFailures baseFailures) {
     static final SeriesResults NONE =
             new SeriesResults(List.of(), new BitSet(), new BitSet(), List.of(), List.of(), BaseFailures.NONE);
 
     SeriesResults plus(SeriesResults more) {
         return new SeriesResults(
                 concat(tests, more.tests),
-                union(ran, more.ran),
+                union(ranOnPatched, more.ranOnPatched),
                 union(ranOnBase, more.ranOnBase),
-                concat(samples, more.samples),
-                concat(hits, more.hits),
-                ofBase.plus(more.ofBase));
+                concat(samplePrograms, more.samplePrograms),
+                concat(callsReachingPatch, more.callsReachingPatch),
+                baseFailures.plus(more.baseFailures));
     }
 
     SeriesResults withTests(List<TestResult> others) {
-        return new SeriesResults(others, ran, ranOnBase, samples, hits, ofBase);
+        return new SeriesResults(others, ranOnPatched, ranOnBase, samplePrograms, callsReachingPatch, baseFailures);
     }
 
     SeriesResults plusTests(List<TestResult> more) {
         return withTests(concat(tests, more));
     }
 
-    SeriesResults plusRan(BitSet more) {
-        return new SeriesResults(tests, union(ran, more), ranOnBase, samples, hits, ofBase);
+    SeriesResults plusRanOnPatched(BitSet more) {
+        return new SeriesResults(tests, union(ranOnPatched, more), ranOnBase, samplePrograms, callsReachingPatch, baseFailures);
     }
 
     SeriesResults plusRanOnBase(BitSet more) {
-        return new SeriesResults(tests, ran, union(ranOnBase, more), samples, hits, ofBase);
+        return new SeriesResults(tests, ranOnPatched, union(ranOnBase, more), samplePrograms, callsReachingPatch, baseFailures);
     }
 
     /** The tests that can change a verdict: new failures, and inconclusive ones. */

@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * One round of booting and testing the kernels of a series, with its budget, settings and summary. A check has one
  * session for its first search. Each further search, for deleted lines or with lockdep, gets a session of its own from
- * {@link #further}.
+ * {@link #forFurtherSearch}.
  *
  * @param summary receives the results and the notes
  * @param attribution collects the failures to bisect, for all sessions of a command
@@ -38,9 +38,9 @@ record Session(
     }
 
     /** The session of a further search, with its own summary and progress. {@code --resume} does not save it. */
-    Session further(String name, Budget budget) {
-        RunContext own = context.withBudget(budget).withProgress(OverallProgress.further(context, name));
-        return new Session(kernels, own, settings.unsaved(), summary.further(), attribution);
+    Session forFurtherSearch(String name, Budget budget) {
+        RunContext own = context.withBudget(budget).withProgress(OverallProgress.restartedFor(context, name));
+        return new Session(kernels, own, settings.withoutResume(), summary.further(), attribution);
     }
 
     Session withBudget(Budget budget) {
@@ -65,7 +65,7 @@ record Session(
     }
 
     /** Whether more search could change the verdict: nothing has failed, and the user has not interrupted. */
-    boolean isUndecided(SeriesResults results) {
+    boolean canStillPass(SeriesResults results) {
         return !context.stop().shouldStop() && results.tests().stream().noneMatch(context::fails);
     }
 
@@ -76,10 +76,10 @@ record Session(
         KernelTarget target = new KernelTarget(
                 vm,
                 base == null ? null : base.vm(),
-                request.words(),
+                request.replayOptions(),
                 knownBugs(),
                 settings,
-                kernels.target().regressions(),
+                kernels.target().counterexampleFiles(),
                 request.verbose(),
                 request.failFast());
         return KernelBoot.bootAndRun(target, runner, base == null ? null : base.runner(), context, summary, command);

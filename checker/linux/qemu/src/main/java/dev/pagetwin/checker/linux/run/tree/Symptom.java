@@ -26,7 +26,7 @@ interface Symptom {
      * @throws Runner.Crash if the kernel does not boot
      * @throws GuestException if QEMU fails
      */
-    Mark on(Runner kernel);
+    Mark testKernel(Runner kernel);
 
     /** A kernel is bad if the program of a failure fails on it in the same way. */
     static Symptom ofFailure(Finding finding) {

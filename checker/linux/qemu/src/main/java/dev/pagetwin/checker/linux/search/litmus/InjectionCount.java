@@ -20,7 +20,7 @@ record InjectionCount(Program program, int index) implements Job {
     @Override
     public void run(Worker worker) {
         for (int nth = 1; nth <= Arg.FAIL_NTH.max() && !worker.shouldStop(); nth++) {
-            Program prefix = Variant.inSequence(ProgramSlice.through(failing(nth), index + 1));
+            Program prefix = Variant.inSequence(ProgramSlice.through(programFailingAt(nth), index + 1));
             Trace.Completion completion =
                     worker.tested().runner().run(prefix).trace().completion(index + 1);
             if (completion == null) {
@@ -35,7 +35,7 @@ record InjectionCount(Program program, int index) implements Job {
     }
 
     /** The program with one value of fail-nth. */
-    Program failing(int nth) {
+    Program programFailingAt(int nth) {
         return program.with(index, call -> call.with(Arg.FAIL_NTH, nth));
     }
 }

@@ -32,7 +32,7 @@ public final class LitmusResults {
 
     LitmusResults() {}
 
-    CaseRuns of(Litmus.Case testCase) {
+    CaseRuns runsOf(Litmus.Case testCase) {
         return cases.computeIfAbsent(testCase.key(), absent -> new CaseRuns());
     }
 
@@ -42,11 +42,11 @@ public final class LitmusResults {
         coverage.or(result.coverage());
         for (JobResult.Failed failed : result.failures()) {
             if (!failed.ours().isEmpty()) {
-                of(testCase).addFailures("", 1);
+                runsOf(testCase).addFailures("", 1);
             }
         }
         if (result.statistics().sum(CounterGroup.NO_OUTCOME) > 0) {
-            of(testCase).markIncomplete();
+            runsOf(testCase).markIncomplete();
         }
     }
 
@@ -61,9 +61,9 @@ public final class LitmusResults {
         }
         boolean ranNewCode = runs.code().addTo(ranBySamples);
         Answer outcome = testCase.choice().asWritten(runs.answer());
-        boolean isNewOutcome = !of(testCase).has(outcome);
+        boolean isNewOutcome = !runsOf(testCase).has(outcome);
         if (variant.hasOutcome()) {
-            of(testCase).add(variant, runs.program(), outcome, runs.count());
+            runsOf(testCase).add(variant, runs.program(), outcome, runs.count());
         }
         if (ranNewCode) {
             samples.add(runs.program());
@@ -100,23 +100,23 @@ public final class LitmusResults {
     }
 
     /** Returns a note for each way in which a call's result did not come from one ordinary system call. */
-    public List<String> detours() {
+    public List<String> notesOnIndirectResults() {
         return List.copyOf(statistics.group(CounterGroup.NOTED_ANSWER).keySet());
     }
 
     /**
-     * Lists the {@link #detours} that only one of two kernels has, which the tables of outcomes do not show. Call this
+     * Lists the {@link #notesOnIndirectResults} that only one of two kernels has, which the tables of outcomes do not show. Call this
      * on the results of the unpatched kernel.
      */
-    public List<String> detoursAsBaseOf(LitmusResults patched) {
+    public List<String> indirectResultsThatDifferFrom(LitmusResults patched) {
         List<String> lines = new ArrayList<>();
-        for (String note : detours()) {
-            if (!patched.detours().contains(note)) {
+        for (String note : notesOnIndirectResults()) {
+            if (!patched.notesOnIndirectResults().contains(note)) {
                 lines.add("only on the base, " + note);
             }
         }
-        for (String note : patched.detours()) {
-            if (!detours().contains(note)) {
+        for (String note : patched.notesOnIndirectResults()) {
+            if (!notesOnIndirectResults().contains(note)) {
                 lines.add("not on the base, " + note);
             }
         }
@@ -127,7 +127,7 @@ public final class LitmusResults {
      * Counts the runs that have no outcome, by reason. Their cases are not named, since a failure may be a security
      * bug.
      */
-    public List<String> withoutOutcome() {
+    public List<String> describeRunsWithoutOutcome() {
         List<String> lines = new ArrayList<>();
         statistics
                 .group(CounterGroup.NO_OUTCOME)

@@ -150,7 +150,7 @@ final class LitmusSource implements Source {
             notes.add("left out: fail-nth above " + Arg.FAIL_NTH.max());
         }
         for (int nth = 1; nth <= Math.min(injected + 1, Arg.FAIL_NTH.max()); nth++) {
-            addProgram(testCase, job.failing(nth));
+            addProgram(testCase, job.programFailingAt(nth));
         }
     }
 
@@ -159,7 +159,7 @@ final class LitmusSource implements Source {
         queue.finishPreparation();
         if (result.points().isEmpty()) {
             queue.addSingleRun(testCase, variant);
-            results.of(testCase).markIncomplete();
+            results.runsOf(testCase).markIncomplete();
             notes.add("left out: the preemption points of a call that did not return when it ran alone");
         } else {
             races.add(new SweptRace(testCase, variant, result.points().get(0)));

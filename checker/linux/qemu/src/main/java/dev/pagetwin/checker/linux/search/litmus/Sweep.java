@@ -38,8 +38,8 @@ import java.util.stream.Collectors;
  * then calls:
  *
  * <ol>
- *   <li>{@link #lookFor}, to search for the outcomes that only the other kernel has shown; and
- *   <li>{@link #confirmAgainst}, to find the differences that are only noise.
+ *   <li>{@link #lookForOutcomesOf}, to search for the outcomes that only the other kernel has shown; and
+ *   <li>{@link #findNoiseAgainst}, to find the differences that are only noise.
  * </ol>
  */
 public final class Sweep implements Column {
@@ -109,7 +109,7 @@ public final class Sweep implements Column {
      *
      * @throws GuestException if QEMU fails
      */
-    public void lookFor(Sweep other) {
+    public void lookForOutcomesOf(Sweep other) {
         for (SweptRace race : phases.races()) {
             // A case may have several variants of its race, which differ in the preempted call and the number of CPUs.
             other.runsOf(race.testCase()).tallies().forEach((outcome, firstRun) -> {
@@ -127,7 +127,7 @@ public final class Sweep implements Column {
      *
      * @throws GuestException if QEMU fails
      */
-    public void confirmAgainst(Sweep base) {
+    public void findNoiseAgainst(Sweep base) {
         phases.runToleratingInterrupt(() -> findNoisyCases(base));
     }
 
@@ -141,7 +141,7 @@ public final class Sweep implements Column {
             if (comparable && !Set.copyOf(ownBehaviours).equals(Set.copyOf(baseBehaviours))) {
                 listener.at("confirming differences", /* steps= */ 0, /* max= */ 0);
                 // The difference is noise if it lies only in values that vary between runs on the same kernel.
-                boolean isNoise = new UnsteadyFacts(testCase, runner, base.runner).explain(ownBehaviours, baseBehaviours, listener);
+                boolean isNoise = new UnsteadyFacts(testCase, runner, base.runner).explainDifference(ownBehaviours, baseBehaviours, listener);
                 if (isNoise) {
                     noisyCases.add(testCase);
                 }
@@ -149,7 +149,7 @@ public final class Sweep implements Column {
         }
     }
 
-    /** Whether {@link #confirmAgainst} has put the differences of a case down to noise. */
+    /** Whether {@link #findNoiseAgainst} has put the differences of a case down to noise. */
     @Override
     public boolean isNoisy(Litmus.Case testCase) {
         return noisyCases.contains(testCase);
@@ -162,7 +162,7 @@ public final class Sweep implements Column {
 
     @Override
     public CaseRuns runsOf(Litmus.Case testCase) {
-        return results.of(testCase);
+        return results.runsOf(testCase);
     }
 
     /**
@@ -200,12 +200,12 @@ public final class Sweep implements Column {
     }
 
     /** Whether a case asks for an injected failure. */
-    public boolean injects() {
+    public boolean injectsFailures() {
         return cases.stream().anyMatch(testCase -> testCase.program().uses(Arg.FAIL_NTH));
     }
 
     /** Describes the runs that were made and left out, one statement per line. */
-    public List<String> extent() {
+    public List<String> describeRuns() {
         Statistics statistics = results.statistics();
         List<String> lines = new ArrayList<>();
         if (statistics.get(Counter.SCHEDULES) > 0) {
@@ -221,12 +221,12 @@ public final class Sweep implements Column {
         } else if (results.neverOverlapped()) {
             lines.add("to make them overlap, put delay=* next to race=");
         }
-        if (injects()) {
+        if (injectsFailures()) {
             lines.add(Phrases.count(statistics.get(Counter.INJECTED), "injected failure"));
         }
         lines.add(Phrases.count(statistics.get(Counter.CHECKED_FOR_LEAKS), "run") + " checked for leaks");
-        lines.addAll(results.withoutOutcome());
-        lines.addAll(results.detours());
+        lines.addAll(results.describeRunsWithoutOutcome());
+        lines.addAll(results.notesOnIndirectResults());
         lines.addAll(phases.notes());
         lines.addAll(unknownFacts());
         return lines;

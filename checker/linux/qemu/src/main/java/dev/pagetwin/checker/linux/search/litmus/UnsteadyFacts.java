@@ -44,7 +44,7 @@ final class UnsteadyFacts {
     }
 
     /** Whether the outcomes of the two kernels differ only in unsteady facts. */
-    boolean explain(List<Answer> patched, List<Answer> base, Stop stop) {
+    boolean explainDifference(List<Answer> patched, List<Answer> base, Stop stop) {
         kernels.forEach(kernel -> recordOutcome(kernel, kernel.runner.run(program)));
         Function<Disturbance, Noise.Sighting> agreeAfter = disturbance -> {
             runDisturbed(disturbance);

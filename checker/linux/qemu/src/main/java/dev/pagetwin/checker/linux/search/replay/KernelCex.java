@@ -41,7 +41,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     static final String SEPARATOR = "---";
 
     public KernelCex {
-        replay = ReplayLine.rebuild(replay);
+        replay = ReplayLine.sanitize(replay);
     }
 
     /**
@@ -58,12 +58,12 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
      * @throws BadInput if one of them is malformed
      */
     public List<Setting> settings() {
-        return Setting.parse(ReplayLine.values(replay, "--set"));
+        return Setting.parse(ReplayLine.argumentsOf(replay, "--set"));
     }
 
     /** Returns this counterexample without the absolute paths of its author's machine, for sending it to others. */
-    public KernelCex portable() {
-        return new KernelCex(kernel, pageSize, ReplayLine.portable(replay), finding);
+    public KernelCex withoutHostPaths() {
+        return new KernelCex(kernel, pageSize, ReplayLine.withoutHostPaths(replay), finding);
     }
 
     /** Returns the lines of all programs of a finding: for each its setup, and its numbered calls. */

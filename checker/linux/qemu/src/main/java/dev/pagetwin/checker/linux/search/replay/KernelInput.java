@@ -27,7 +27,7 @@ public sealed interface KernelInput {
      * Whether the last step, at which the file's bug shows, models one of these kernel functions. False for system
      * calls.
      */
-    default boolean endsIn(Set<String> functions) {
+    default boolean lastStepModelsOneOf(Set<String> functions) {
         return false;
     }
 
@@ -52,7 +52,7 @@ public sealed interface KernelInput {
         }
 
         @Override
-        public boolean endsIn(Set<String> functions) {
+        public boolean lastStepModelsOneOf(Set<String> functions) {
             List<Op> ops = cex.ops();
             return !ops.isEmpty()
                     && functions.contains(Ops.kindOf(ops.get(ops.size() - 1)).kernelFunction());

@@ -46,7 +46,7 @@ final class ReplayLine {
     private ReplayLine() {}
 
     /** Returns a recorded replay command in a form that is safe to paste. */
-    static String rebuild(String recorded) {
+    static String sanitize(String recorded) {
         Deque<String> words = new ArrayDeque<>();
         Matcher start = RECORDED_START.matcher(recorded);
         if (start.lookingAt()) {
@@ -73,8 +73,8 @@ final class ReplayLine {
         return String.join(" ", command);
     }
 
-    /** Returns a command that {@link #rebuild} made, with a placeholder for each absolute path on the host. */
-    static String portable(String command) {
+    /** Returns a command that {@link #sanitize} made, with a placeholder for each absolute path on the host. */
+    static String withoutHostPaths(String command) {
         List<String> words = new ArrayList<>(shellWords(command));
         for (int i = 1; i < words.size(); i++) {
             String option = words.get(i - 1);
@@ -87,8 +87,8 @@ final class ReplayLine {
         return String.join(" ", words);
     }
 
-    /** The arguments of an option in a command that {@link #rebuild} made. */
-    static List<String> values(String command, String option) {
+    /** The arguments of an option in a command that {@link #sanitize} made. */
+    static List<String> argumentsOf(String command, String option) {
         List<String> words = shellWords(command);
         return IntStream.range(1, words.size())
                 .filter(i -> words.get(i - 1).equals(option))

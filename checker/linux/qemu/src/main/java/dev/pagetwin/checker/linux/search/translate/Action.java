@@ -63,12 +63,12 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         return actions;
     }
 
-    Op first() {
+    Op firstStep() {
         return ops.get(0);
     }
 
     /** Returns the action's first step of a type, or null. */
-    <T extends Op> @Nullable T find(Class<T> type) {
+    <T extends Op> @Nullable T findStep(Class<T> type) {
         for (Op op : ops) {
             if (type.isInstance(op)) {
                 return type.cast(op);
@@ -77,12 +77,12 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         return null;
     }
 
-    boolean finished() {
+    boolean isFinished() {
         return hasNothingInProgress(after);
     }
 
     String text() {
-        return "step " + number + " (" + Ops.kindOf(first()).name() + ")";
+        return "step " + number + " (" + Ops.kindOf(firstStep()).name() + ")";
     }
 
     /** Returns the exception that says why no program can cause this action. */
@@ -98,7 +98,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
     private Action followedBy(Action step) throws Untranslatable {
         MmId mm = mm();
         MmId other = step.mm();
-        boolean mayFollow = ActionSteps.mayFollow(first(), step.first());
+        boolean mayFollow = ActionSteps.mayFollow(firstStep(), step.firstStep());
         boolean otherProcess = mm != null && other != null && !mm.equals(other);
         if (!mayFollow || otherProcess) {
             throw step.impossible("it races with " + text());
@@ -108,8 +108,8 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
 
     /** Returns the process of the first step, or null if the step names none. */
     private @Nullable MmId mm() {
-        for (OpKind.Arg arg : Ops.kindOf(first()).args()) {
-            if (arg.name().equals("mm") && arg.of(first()) instanceof MmId mm) {
+        for (OpKind.Arg arg : Ops.kindOf(firstStep()).args()) {
+            if (arg.name().equals("mm") && arg.of(firstStep()) instanceof MmId mm) {
                 return mm;
             }
         }
@@ -121,17 +121,17 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
      * specification.
      */
     private void requireCausable(Result result) throws Untranslatable {
-        OpKind kind = Ops.kindOf(first());
+        OpKind kind = Ops.kindOf(firstStep());
         String reason = ActionSteps.whyImpossible(kind);
         if (reason != null) {
             throw impossible(reason);
         }
-        if (first() instanceof Raced) {
+        if (firstStep() instanceof Raced) {
             throw impossible("it needs an access of another CPU inside a PTE accessor");
         }
         // A rejected step cannot be caused. A rejected KSM merge is the exception, since a program can offer KSM pages
         // that it must not merge.
-        if (result instanceof Result.Rejected rejected && !(first() instanceof Ksm.Merge)) {
+        if (result instanceof Result.Rejected rejected && !(firstStep() instanceof Ksm.Merge)) {
             throw impossible(
                     "the specification rejects it (" + rejected.reason().text() + ")");
         }
@@ -142,7 +142,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
 
     /** Whether an argument of the first step makes something fail inside the kernel. */
     private boolean injectsFailure(OpKind.Arg arg) {
-        Object value = arg.of(first());
+        Object value = arg.of(firstStep());
         if (value == null) {
             // A missing frame or slot is a failed allocation. A missing address is only an optional argument.
             return arg.type() != Va.class;

@@ -118,7 +118,7 @@ record DirectCalls(Script script, Bounds bounds) {
     private @Nullable Call forOtherStep(Op op) {
         if (op instanceof Madvise step) {
             // In the model MADV_PAGEOUT is only a hint; reclaim has its own steps.
-            return script.on(CallType.COLD, step.mm(), step.va(), step.len());
+            return script.callOn(CallType.COLD, step.mm(), step.va(), step.len());
         } else if (op instanceof Willneed step) {
             return onPage(CallType.WILLNEED, step.mm(), step.va());
         } else if (op instanceof Pin step) {
@@ -130,7 +130,7 @@ record DirectCalls(Script script, Bounds bounds) {
         } else if (op instanceof Shmem.Add step) {
             return onFilePage(CallType.FILE_WRITE, step.off());
         } else if (op instanceof Swapoff) {
-            return script.global(CallType.SWAPOFF);
+            return script.callByAnyProcess(CallType.SWAPOFF);
         }
         return null;
     }
@@ -139,22 +139,22 @@ record DirectCalls(Script script, Bounds bounds) {
     private void addMremap(Mremap step) throws Untranslatable {
         int keptPages = Math.min(step.len(), step.size());
         if (keptPages < step.len()) {
-            script.add(script.on(CallType.MUNMAP, step.mm(), Va.of(step.va().index() + keptPages), step.len() - keptPages));
+            script.add(script.callOn(CallType.MUNMAP, step.mm(), Va.of(step.va().index() + keptPages), step.len() - keptPages));
         }
         Va to = step.to();
         if (to != null || step.size() > keptPages) {
-            script.add(script.on(CallType.MREMAP, step.mm(), step.va(), keptPages)
+            script.add(script.callOn(CallType.MREMAP, step.mm(), step.va(), keptPages)
                     .with(Arg.TO, (to == null ? step.va() : to).index() * script.scale)
                     .with(Arg.GROW, (step.size() - keptPages) * script.scale));
         }
     }
 
     private Call onPage(CallType type, MmId mm, Va va) {
-        return script.on(type, mm, va, 1);
+        return script.callOn(type, mm, va, 1);
     }
 
     private Call onFilePage(CallType type, Offset offset) {
-        return script.global(type).with(Arg.OFF, offset.index() * script.scale).with(Arg.LEN, script.scale);
+        return script.callByAnyProcess(type).with(Arg.OFF, offset.index() * script.scale).with(Arg.LEN, script.scale);
     }
 
     private Call onGranule(Call call, int granule) {

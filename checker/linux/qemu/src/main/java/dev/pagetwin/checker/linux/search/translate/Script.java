@@ -28,7 +28,7 @@ final class Script {
     final int scale;
 
     /** What the page tables must show if the kernel has really taken the steps that the program provokes. */
-    final List<StepEffect> evidence = new ArrayList<>();
+    final List<StepEffect> expectedEffects = new ArrayList<>();
 
     /** Notes for the report on how the program differs from the counterexample. */
     final Set<String> caveats = new TreeSet<>();
@@ -46,16 +46,16 @@ final class Script {
     }
 
     /** Converts a folio order of the model to the real order. */
-    int order(int order) {
+    int realOrder(int order) {
         return order + Integer.numberOfTrailingZeros(scale);
     }
 
     /** A call on pages of the model. */
-    Call on(CallType type, MmId mm, Va va, int len) {
-        return on(type, new Range(mm.index(), va.index(), len));
+    Call callOn(CallType type, MmId mm, Va va, int len) {
+        return callOn(type, new Range(mm.index(), va.index(), len));
     }
 
-    Call on(CallType type, Range pages) {
+    Call callOn(CallType type, Range pages) {
         return Call.of(type)
                 .with(Arg.MM, pages.mm())
                 .with(Arg.VA, pages.va() * scale)
@@ -63,7 +63,7 @@ final class Script {
     }
 
     /** A call that any process may make. */
-    Call global(CallType type) {
+    Call callByAnyProcess(CallType type) {
         return Call.of(type)
                 .with(Arg.MM, liveProcesses().stream().findFirst().orElse(0))
                 .with(Arg.SWAP, memory.setup().get(Arg.SWAP));
@@ -86,12 +86,12 @@ final class Script {
 
     /** Records that after the call which was added last, the page tables must show an effect at its first page. */
     void expect(Action action, StepEffect.Kind kind) {
-        evidence.add(new StepEffect(
+        expectedEffects.add(new StepEffect(
                 action.text(), kind, calls.size(), calls.get(calls.size() - 1).va()));
     }
 
     /** Whether {@code MADV_PAGEOUT} leaves pages in the swap cache. */
-    boolean asynchronous() {
+    boolean hasAsynchronousSwap() {
         return memory.setup().is(Arg.SWAP, "loop");
     }
 
@@ -100,7 +100,7 @@ final class Script {
         for (int mm : liveProcesses()) {
             add(Call.of(CallType.INSPECT).with(Arg.MM, mm).with(Arg.WALK, "clear_refs"));
         }
-        add(global(CallType.RECLAIM).with(Arg.LEN, memory.pages()));
+        add(callByAnyProcess(CallType.RECLAIM).with(Arg.LEN, memory.pages()));
     }
 
     /**
@@ -109,12 +109,12 @@ final class Script {
      *
      * @param canReclaim whether the kernel has the memory cgroups that {@link #reclaimAll} needs
      */
-    void finish(boolean canReclaim) throws Untranslatable {
+    void addFinalReads(boolean canReclaim) throws Untranslatable {
         addOnMappedRanges(Call.of(CallType.MPROTECT).with(Arg.PROT, "ro"), vma -> !vma.has(Vma.Flag.READ));
         addOnMappedRanges(Call.of(CallType.READ), vma -> true);
         addOnMappedRanges(Call.of(CallType.PAGEOUT), vma -> !vma.has(Vma.Flag.LOCKED));
         boolean mayShare = liveProcesses().size() > 1;
-        boolean staysInSwapCache = asynchronous() && !liveProcesses().isEmpty();
+        boolean staysInSwapCache = hasAsynchronousSwap() && !liveProcesses().isEmpty();
         if (canReclaim && (mayShare || staysInSwapCache)) {
             reclaimAll();
         }

@@ -35,7 +35,7 @@ record StepEffect(String step, Kind kind, int call, int page) {
     }
 
     /** Returns whether the descriptors before and after the call show the step. Either is null if it was not read. */
-    boolean shownBy(long @Nullable [] before, long @Nullable [] after) {
+    boolean isShownBy(long @Nullable [] before, long @Nullable [] after) {
         if (after == null) {
             return false;
         }
@@ -47,7 +47,7 @@ record StepEffect(String step, Kind kind, int call, int page) {
         };
     }
 
-    String absence() {
+    String describeAbsence() {
         return step + " did not happen: page " + page + " was not " + kind.text;
     }
 }

@@ -37,7 +37,7 @@ public final class StepReplay {
     private static final String TAG_LEAK = "NoLeakedTagStorage";
 
     /** The leak check is slow, so it runs only for counterexamples that break one of these properties. */
-    public static final Set<String> LEAKS = Invariants.namesWith(Attribute.SHOWS_AS_LEAK);
+    public static final Set<String> LEAK_PROPERTIES = Invariants.namesWith(Attribute.SHOWS_AS_LEAK);
 
     /**
      * The result of a replay.
@@ -63,7 +63,7 @@ public final class StepReplay {
             return skip(e.getMessage());
         }
         List<String> brokenProperties = cex.divergence().broken();
-        boolean checksLeaks = brokenProperties.stream().anyMatch(LEAKS::contains);
+        boolean checksLeaks = brokenProperties.stream().anyMatch(LEAK_PROPERTIES::contains);
         Outcome outcome = run(runner, kernel, script.program(), checksLeaks);
         Failure failure = outcome.failure();
         if (failure != null) {
@@ -74,9 +74,9 @@ public final class StepReplay {
             return skip(abandoned);
         }
         Trace trace = outcome.trace();
-        for (StepEffect effect : script.evidence) {
-            if (!effect.shownBy(trace.pageTables(effect.call() - 1), trace.pageTables(effect.call()))) {
-                return skip(effect.absence());
+        for (StepEffect effect : script.expectedEffects) {
+            if (!effect.isShownBy(trace.pageTables(effect.call() - 1), trace.pageTables(effect.call()))) {
+                return skip(effect.describeAbsence());
             }
         }
         if (brokenProperties.contains(TAG_LEAK) && !kernel.countsSlabs()) {

@@ -71,7 +71,7 @@ public final class Translator {
         for (Action action : actions) {
             addCalls(script, action, kernel);
         }
-        script.finish(kernel.has(Feature.MEMCG));
+        script.addFinalReads(kernel.has(Feature.MEMCG));
         if (bounds.devices() > 1) {
             script.caveats.add("one swap device instead of " + bounds.devices());
         }
@@ -83,7 +83,7 @@ public final class Translator {
     }
 
     static void addCalls(Script script, Action action, Capabilities kernel) throws Untranslatable {
-        if (!new DirectCalls(script, action.before().bounds()).add(action.first())) {
+        if (!new DirectCalls(script, action.before().bounds()).add(action.firstStep())) {
             new Triggers(script, kernel, action).add();
         }
     }

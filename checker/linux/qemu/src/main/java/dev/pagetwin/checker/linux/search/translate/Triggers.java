@@ -47,7 +47,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
      * @throws Untranslatable if no system call starts it
      */
     void add() throws Untranslatable {
-        Op op = action.first();
+        Op op = action.firstStep();
         if (op instanceof FreeSwap || op instanceof FlushSlot || op instanceof Ksm.Protect) {
             // No call forces these steps. The kernel may take them by itself, and the report says that they are not
             // guaranteed.
@@ -62,7 +62,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         if (op instanceof Fault step) {
             // A write is used where possible, since a read would map the zero page.
             CallType access = mappings().isWritable(step.mm(), step.va()) ? CallType.POPULATE_WRITE : CallType.READ;
-            script.add(script.on(access, step.mm(), step.va(), /* len= */ 1));
+            script.add(script.callOn(access, step.mm(), step.va(), /* len= */ 1));
         } else if (op instanceof Large.Fault step) {
             addLargeFault(step.mm(), step.va(), step.order());
         } else if (op instanceof Pmd.Fault step) {
@@ -71,17 +71,17 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         } else if (op instanceof Pmd.Split step) {
             // MADV_DONTFORK on one page splits the VMA, which splits the PMD but not the folio. MADV_DOFORK then
             // restores the flag.
-            script.add(script.on(CallType.DONTFORK, step.mm(), step.va(), /* len= */ 1));
-            script.add(script.on(CallType.DOFORK, step.mm(), step.va(), /* len= */ 1));
+            script.add(script.callOn(CallType.DONTFORK, step.mm(), step.va(), /* len= */ 1));
+            script.add(script.callOn(CallType.DOFORK, step.mm(), step.va(), /* len= */ 1));
         } else if (op instanceof Collapse step) {
-            script.add(script.on(CallType.COLLAPSE, step.mm(), step.va(), 1 << step.order()));
+            script.add(script.callOn(CallType.COLLAPSE, step.mm(), step.va(), 1 << step.order()));
             script.expect(action, StepEffect.Kind.PMD);
         } else if (op instanceof Migrate.Isolate step) {
             addMigrationOrSplit(firstOf(mappings().rangesMappingFolioOf(step.page())));
         } else if (op instanceof Ksm.Merge step) {
             // Offer both pages to KSM: the page that stays, and the page that is merged into it.
-            script.add(script.on(CallType.KSM, firstOf(mappings().rangesMappingFolioOf(step.page()))));
-            script.add(script.on(CallType.KSM, step.mm(), step.va(), /* len= */ 1));
+            script.add(script.callOn(CallType.KSM, firstOf(mappings().rangesMappingFolioOf(step.page()))));
+            script.add(script.callOn(CallType.KSM, step.mm(), step.va(), /* len= */ 1));
         } else {
             return false;
         }
@@ -101,10 +101,10 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         } else if (op instanceof Batch.Discard step) {
             addReclaim(List.of(mappings().rangeOfFolioAt(step.mm(), step.va())));
         } else if (op instanceof Batch.Free step) {
-            script.add(script.on(CallType.FREE, mappings().rangeOfFolioAt(step.mm(), step.va())));
+            script.add(script.callOn(CallType.FREE, mappings().rangeOfFolioAt(step.mm(), step.va())));
         } else if (op instanceof Readahead step) {
             List<Range> usersOfSlot = mappings().rangesWhere((mm, va) -> mappings().isSwappedTo(step.slot(), mm, va));
-            script.add(script.on(CallType.WILLNEED, firstOf(usersOfSlot)));
+            script.add(script.callOn(CallType.WILLNEED, firstOf(usersOfSlot)));
         } else {
             // A swapon is handled, but needs no call: the guest's swapoff call switches the device on again.
             return op instanceof Swapon;
@@ -117,44 +117,44 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         if (!mappings().isWritable(mm, va)) {
             throw action.impossible("only a write allocates a large folio");
         }
-        int realOrder = script.order(order);
-        script.add(script.global(CallType.THP).with(Arg.ORDER, realOrder));
+        int realOrder = script.realOrder(order);
+        script.add(script.callByAnyProcess(CallType.THP).with(Arg.ORDER, realOrder));
         int folioPages = 1 << order;
         Va alignedStart = Va.of(va.index() - va.index() % folioPages);
         // The data is not zero, since a split would replace pages of zeros with the zero page.
-        script.add(script.on(CallType.STORE, mm, alignedStart, folioPages).with(Arg.DATA, Arg.DATA.max()));
+        script.add(script.callOn(CallType.STORE, mm, alignedStart, folioPages).with(Arg.DATA, Arg.DATA.max()));
         if (realOrder == kernel.pmdOrder()) {
             script.expect(action, StepEffect.Kind.PMD);
         }
         boolean modelHasContptes = action.before().bounds().cont() > 1;
-        if (modelHasContptes && realOrder >= kernel.contOrder() && action.first() instanceof Large.Fault) {
+        if (modelHasContptes && realOrder >= kernel.contOrder() && action.firstStep() instanceof Large.Fault) {
             script.expect(action, StepEffect.Kind.CONTPTE);
         }
         // A THP call without an order disables large folios again.
-        script.add(script.global(CallType.THP));
+        script.add(script.callByAnyProcess(CallType.THP));
     }
 
     /** Provokes an action that begins by isolating a folio: a migration, a soft offline, or a split. */
     private void addMigrationOrSplit(Range folio) throws Untranslatable {
-        Split split = action.find(Split.class);
+        Split split = action.findStep(Split.class);
         if (split == null) {
-            boolean offline = action.find(SoftOffline.class) != null;
+            boolean offline = action.findStep(SoftOffline.class) != null;
             // The first call shows the page frames before the move. For a migration, it also brings the folio to node
             // 0, since an earlier step may have left it on node 1.
-            script.add(script.on(offline ? CallType.INSPECT : CallType.MIGRATE, folio));
+            script.add(script.callOn(offline ? CallType.INSPECT : CallType.MIGRATE, folio));
             // The second call moves the folio, so the page frames must change.
-            script.add(script.on(offline ? CallType.SOFT_OFFLINE : CallType.MIGRATE, folio)
+            script.add(script.callOn(offline ? CallType.SOFT_OFFLINE : CallType.MIGRATE, folio)
                     .with(Arg.NODE, 1));
             script.expect(action, StepEffect.Kind.MIGRATED);
-            if (action.find(Pmd.Split.class) != null) {
+            if (action.findStep(Pmd.Split.class) != null) {
                 script.caveats.add("pmd.split left to the kernel");
             }
         } else if (split.uneven()) {
             throw action.impossible("the executor has no non-uniform split");
         } else {
             // into() is the order of the pieces. Order 0 means small pages on the real kernel too, so it is not scaled.
-            int realOrder = split.into() == 0 ? 0 : script.order(split.into());
-            script.add(script.on(CallType.SPLIT, folio).with(Arg.ORDER, realOrder));
+            int realOrder = split.into() == 0 ? 0 : script.realOrder(split.into());
+            script.add(script.callOn(CallType.SPLIT, folio).with(Arg.ORDER, realOrder));
         }
     }
 
@@ -165,23 +165,23 @@ record Triggers(Script script, Capabilities kernel, Action action) {
      */
     private void addReclaim(List<Range> ranges) throws Untranslatable {
         for (Range range : ranges) {
-            script.add(script.on(CallType.PAGEOUT, range));
+            script.add(script.callOn(CallType.PAGEOUT, range));
         }
-        boolean mustLeaveSwapCache = script.asynchronous() && action.find(Reclaim.Drop.class) != null;
+        boolean mustLeaveSwapCache = script.hasAsynchronousSwap() && action.findStep(Reclaim.Drop.class) != null;
         if (ranges.size() != 1 || mustLeaveSwapCache) {
             script.reclaimAll();
         }
         for (Range range : ranges) {
-            script.add(script.on(CallType.INSPECT, range));
+            script.add(script.callOn(CallType.INSPECT, range));
             // Expect the pages to be gone, unless the model has finished the reclaim and still maps them.
-            if (!action.finished() || !mappings().staysMapped(MmId.of(range.mm()), Va.of(range.va()))) {
+            if (!action.isFinished() || !mappings().staysMapped(MmId.of(range.mm()), Va.of(range.va()))) {
                 script.expect(action, StepEffect.Kind.RECLAIMED);
             }
         }
-        if (action.finished()) {
+        if (action.isFinished()) {
             // The real reclaim may have taken pages that stay mapped in the model, so these pages are faulted in again.
             for (Range range : mappings().rangesWhere(mappings()::staysMapped)) {
-                script.add(script.on(CallType.POPULATE_READ, range));
+                script.add(script.callOn(CallType.POPULATE_READ, range));
             }
         }
     }

@@ -91,7 +91,7 @@ public final class CReproducer {
                 new Capabilities(/* release= */ "", MODEL_PAGE_SIZE, /* missing= */ Map.of(), /* countsSlabs= */ true);
         Program program = Translator.translate(cex, kernel);
         List<String> violatedInvariants = cex.divergence().broken();
-        boolean leaks = violatedInvariants.stream().anyMatch(StepReplay.LEAKS::contains);
+        boolean leaks = violatedInvariants.stream().anyMatch(StepReplay.LEAK_PROPERTIES::contains);
         List<String> notes = new ArrayList<>(List.of(
                 cex.id() + " " + cex.divergence().summary(),
                 "The calls ask the kernel for the model's steps, and then read all data and tags. The kernel may decline"

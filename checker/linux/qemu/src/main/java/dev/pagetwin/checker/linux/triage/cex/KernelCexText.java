@@ -121,7 +121,7 @@ public final class KernelCexText {
         }
         lines.addAll(
                 List.of("", "The .cex file follows. pagetwin linux replay also takes this whole mail instead.", ""));
-        KernelCex withoutLocalPaths = cex.portable();
+        KernelCex withoutLocalPaths = cex.withoutHostPaths();
         withoutLocalPaths.print().lines().forEach(lines::add);
         lines.add("");
         lines.addAll(pages);

@@ -25,8 +25,8 @@ class SearchExtensionTest {
         FakeSearch search = FakeSearch.of(kernel, "", CallType.COLD)
                 .make(Checks.DIRECTED, "default; madvise.cold")
                 .check(steps, Strategy.RACES);
-        Extension extension = new Extension();
+        SearchExtension extension = new SearchExtension();
         search.results.forEach(extension::add);
-        assertThat(extension.reason(search.corpus, unconfirmed, linesLeft)).isEqualTo(reason);
+        assertThat(extension.reasonToExtend(search.corpus, unconfirmed, linesLeft)).isEqualTo(reason);
     }
 }

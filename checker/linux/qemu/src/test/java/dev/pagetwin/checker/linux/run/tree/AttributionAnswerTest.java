@@ -43,12 +43,12 @@ class AttributionAnswerTest {
         TestResult added = TestResult.of("a.cex", Verdict.FAIL, "leaked pages");
         Bisection bisection = new Bisection(List.of(new Series.Patch("mm: leak", Overlay.NONE)), Bisection.Hint.NONE);
         Attribution attribution = new Attribution(context());
-        attribution.ask(
+        attribution.register(
                 added.name(),
                 added.message(),
-                new Attribution.Question(null, null, bisection, (test, culprit) -> test.withDetail(culprit.text())));
+                new Attribution.CulpritQuery(null, null, bisection, (test, culprit) -> test.withDetail(culprit.text())));
 
-        KernelReport report = attribution.answer(new KernelSummary().report(List.of(old, added), context(), ""));
+        KernelReport report = attribution.bisectAndExplain(new KernelSummary().report(List.of(old, added), context(), ""));
 
         assertThat(report.tests()).extracting(TestResult::detail).containsExactly("", "1/1 mm: leak");
     }

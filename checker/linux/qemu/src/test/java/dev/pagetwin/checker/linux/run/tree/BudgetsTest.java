@@ -13,7 +13,7 @@ class BudgetsTest {
         Budgets budgets = new Budgets(new Budget(null, 6000L), EnumSet.allOf(Purpose.class));
         long deleted = budgets.forNewCode(Purpose.DELETED_LINES, 2).steps()
                 + budgets.forKnownCode(Purpose.DELETED_LINES, 2).steps();
-        assertThat(budgets.first().steps()
+        assertThat(budgets.forFirstSearch().steps()
                         + deleted
                         + budgets.forKnownCode(Purpose.LOCKDEP, 1).steps())
                 .isEqualTo(6000);
@@ -22,14 +22,14 @@ class BudgetsTest {
     @Test
     void aSingleSearchGetsAllSteps() {
         assertThat(new Budgets(new Budget(null, 777L), EnumSet.of(Purpose.FIRST))
-                        .first()
+                        .forFirstSearch()
                         .steps())
                 .isEqualTo(777);
     }
 
     @Test
     void byDefaultFurtherSearchesTakeNothingFromTheFirst() {
-        assertThat(new Budgets(Budget.DEFAULT, EnumSet.allOf(Purpose.class)).first())
+        assertThat(new Budgets(Budget.DEFAULT, EnumSet.allOf(Purpose.class)).forFirstSearch())
                 .isEqualTo(Budget.DEFAULT);
     }
 }

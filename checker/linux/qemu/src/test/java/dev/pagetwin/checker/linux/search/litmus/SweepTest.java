@@ -128,7 +128,7 @@ class SweepTest {
         OutcomeTable<Sweep> table =
                 table("mmap; munmap fail-nth=*", "leak 4 committed memory on munmap fail-nth=4", null);
         assertThat(failures).containsExactly("leaked committed memory");
-        assertThat(table.tested().extent()).contains("4 injected failures", "5 runs checked for leaks");
+        assertThat(table.tested().describeRuns()).contains("4 injected failures", "5 runs checked for leaks");
     }
 
     @Test
@@ -138,12 +138,12 @@ class SweepTest {
         Sweep split = table(test.formatted(1), "", null).tested();
         Sweep whole = table(test.formatted(2), "", null).tested();
 
-        assertThat(split.extent()).contains(note);
+        assertThat(split.describeRuns()).contains(note);
         assertThat(split.results().statistics().group(CounterGroup.DETOUR)).containsOnlyKeys(note);
-        assertThat(whole.extent()).noneMatch(line -> line.startsWith("mremap"));
-        assertThat(split.results().detoursAsBaseOf(whole.results())).containsExactly("only on the base, " + note);
-        assertThat(whole.results().detoursAsBaseOf(split.results())).containsExactly("not on the base, " + note);
-        assertThat(split.results().detoursAsBaseOf(split.results())).isEmpty();
+        assertThat(whole.describeRuns()).noneMatch(line -> line.startsWith("mremap"));
+        assertThat(split.results().indirectResultsThatDifferFrom(whole.results())).containsExactly("only on the base, " + note);
+        assertThat(whole.results().indirectResultsThatDifferFrom(split.results())).containsExactly("not on the base, " + note);
+        assertThat(split.results().indirectResultsThatDifferFrom(split.results())).isEmpty();
     }
 
     @ParameterizedTest
@@ -160,19 +160,19 @@ class SweepTest {
     @Test
     void anErrorOfSeveralSystemCallsHasANote() {
         String test = "mmap map=shared; file.sync";
-        assertThat(table(test, "returns-error 5 on file.sync", null).tested().extent())
+        assertThat(table(test, "returns-error 5 on file.sync", null).tested().describeRuns())
                 .contains("file.sync: the result is the first error of several system calls");
-        assertThat(table(test, "", null).tested().extent()).noneMatch(line -> line.startsWith("file.sync"));
+        assertThat(table(test, "", null).tested().describeRuns()).noneMatch(line -> line.startsWith("file.sync"));
     }
 
     @Test
     void onlyAnExhaustiveSweepClaimsEveryInstruction() {
         Litmus test = parse("fork child=B; munmap kill=yes delay=*");
         String bug = "warning bug on munmap delay=12345";
-        assertThat(sweep(test, bug, 1, /* exhaustive= */ false).extent())
+        assertThat(sweep(test, bug, 1, /* exhaustive= */ false).describeRuns())
                 .anyMatch(line -> line.contains("only some shared accesses") && line.contains("--exhaustive"));
         assertThat(failures).isEmpty();
-        assertThat(sweep(test, bug, 1, /* exhaustive= */ true).extent()).contains("swept every instruction");
+        assertThat(sweep(test, bug, 1, /* exhaustive= */ true).describeRuns()).contains("swept every instruction");
         assertThat(failures).containsExactly("WARNING in bug");
     }
 
@@ -193,7 +193,7 @@ class SweepTest {
 
         assertThat(table.lines()).isNotEmpty();
         assertThat(table.tested().isComplete(table.test().cases().get(0))).isFalse();
-        assertThat(table.tested().extent()).contains("no sweep finished");
+        assertThat(table.tested().describeRuns()).contains("no sweep finished");
     }
 
     @ParameterizedTest
@@ -219,7 +219,7 @@ class SweepTest {
     void anOpenRaceSaysSoAndIsJudgedInSequence() {
         OutcomeTable<Sweep> table = table(
                 "mmap len=2; store len=2 data=1 race=1 delay=*; madvise.pageout; read", "lost-data on read", null);
-        assertThat(table.tested().extent()).anyMatch(line -> line.startsWith("unchecked:"));
+        assertThat(table.tested().describeRuns()).anyMatch(line -> line.startsWith("unchecked:"));
         assertThat(failures).containsExactly("lost data");
     }
 
@@ -240,7 +240,7 @@ class SweepTest {
     void anOutcomeThatOnlyOneSampleHasHitIsNoChange() {
         OutcomeTable<Sweep> table = table(RACE, "small-folios on load delay=5000", "small-folios on load delay=5003");
         assertThat(table.change()).isEqualTo("1 outcome only with the patch");
-        table.base().lookFor(table.tested());
+        table.base().lookForOutcomesOf(table.tested());
         assertThat(table.change()).isEmpty();
     }
 
@@ -250,7 +250,7 @@ class SweepTest {
                 "for n in 2,3; mmap len=$n; observe",
                 "small-folios on mmap len=2; large-folios on mmap len=3",
                 "small-folios on sleep, mmap");
-        table.tested().confirmAgainst(table.base());
+        table.tested().findNoiseAgainst(table.base());
         assertThat(table.lines())
                 .filteredOn(line -> line.contains("(only"))
                 .hasSize(2)
@@ -281,7 +281,7 @@ class SweepTest {
         Sweep threeWorkers = sweep(test, "", 3, /* exhaustive= */ false);
         assertThat(new OutcomeTable<>(test, threeWorkers, null).lines())
                 .isEqualTo(new OutcomeTable<>(test, oneWorker, null).lines());
-        assertThat(threeWorkers.extent()).isEqualTo(oneWorker.extent());
+        assertThat(threeWorkers.describeRuns()).isEqualTo(oneWorker.describeRuns());
     }
 
     @ParameterizedTest
@@ -357,7 +357,7 @@ class SweepTest {
         Sweep sweep = table(RACE, "stall bug on madvise.pageout", null).tested();
         assertThat(failures).containsExactly("stall in bug");
         assertThat(progress).containsExactly("0 runs");
-        assertThat(sweep.extent()).contains("1 run failed").noneMatch(line -> line.contains("preemption points"));
+        assertThat(sweep.describeRuns()).contains("1 run failed").noneMatch(line -> line.contains("preemption points"));
     }
 
     @Test
@@ -433,7 +433,7 @@ class SweepTest {
             """)
     void aSettingWithoutEffectIsNamed(String text, String event, String expected) {
         Litmus test = parse(text);
-        List<String> statements = IdleSettings.of(
+        List<String> statements = IneffectiveSettings.warningsFor(
                 test, sweep(test, "", 1, /* exhaustive= */ false), new Runner(setup -> counting(event, setup)));
         assertThat(statements).hasSize(expected == null ? 0 : 1).allMatch(line -> line.contains(expected));
         assertThat(statements).allMatch(line -> line.contains("had no effect") == text.contains("setup"));

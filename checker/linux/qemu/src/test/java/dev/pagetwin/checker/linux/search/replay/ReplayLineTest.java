@@ -16,7 +16,7 @@ class ReplayLineTest {
                 "pagetwin linux replay --tree . --patch - --set /sys/a=1 --set '/sys/b=x y' 'a b.cex'"
             })
     void keepsOptionsThatSelectAKernel(String line) {
-        assertThat(ReplayLine.rebuild(line)).isEqualTo(line);
+        assertThat(ReplayLine.sanitize(line)).isEqualTo(line);
     }
 
     @ParameterizedTest
@@ -31,18 +31,18 @@ class ReplayLineTest {
             pagetwin linux replay --kernel a.cex                               => --kernel IMAGE a.cex
             """)
     void dropsAllOtherOptions(String line, String options) {
-        assertThat(ReplayLine.rebuild(line)).isEqualTo("pagetwin linux replay " + options);
+        assertThat(ReplayLine.sanitize(line)).isEqualTo("pagetwin linux replay " + options);
     }
 
     @Test
     void aLineOfVersion3GetsTheNewSpelling() {
-        assertThat(ReplayLine.rebuild("pagetwin replay --linux . --patch a.patch a.cex"))
+        assertThat(ReplayLine.sanitize("pagetwin replay --linux . --patch a.patch a.cex"))
                 .isEqualTo("pagetwin linux replay --tree . --patch a.patch a.cex");
     }
 
     @Test
     void aPortableCommandHasNoAbsolutePathOfTheHost() {
-        assertThat(ReplayLine.portable("pagetwin linux replay --tree '/my tree' --patch a.patch --set /sys/a=1 a.cex"))
+        assertThat(ReplayLine.withoutHostPaths("pagetwin linux replay --tree '/my tree' --patch a.patch --set /sys/a=1 a.cex"))
                 .isEqualTo("pagetwin linux replay --tree TREE --patch a.patch --set /sys/a=1 a.cex");
     }
 }

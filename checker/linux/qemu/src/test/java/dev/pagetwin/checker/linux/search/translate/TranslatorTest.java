@@ -78,7 +78,7 @@ class TranslatorTest {
         assertThat(script.program().toString())
                 .contains("thp mm=A order=" + order, "mremap mm=A va=0 len=" + block / 2 + " to=" + block)
                 .endsWith("read mm=A va=" + block / 2 + " len=" + block);
-        assertThat(script.evidence)
+        assertThat(script.expectedEffects)
                 .containsExactly(new StepEffect("step 2 (large.fault)", StepEffect.Kind.CONTPTE, 3, 0));
     }
 
@@ -108,8 +108,8 @@ class TranslatorTest {
     void pageTablesShowWhetherAStepHappened(StepEffect.Kind kind, long happened, long missed) {
         StepEffect evidence = new StepEffect("step", kind, 2, 0);
         long[] before = {0x1003};
-        assertThat(evidence.shownBy(before, new long[] {happened})).isTrue();
-        assertThat(evidence.shownBy(before, new long[] {missed})).isFalse();
+        assertThat(evidence.isShownBy(before, new long[] {happened})).isTrue();
+        assertThat(evidence.isShownBy(before, new long[] {missed})).isFalse();
     }
 
     static List<OpKind> operations() {
@@ -170,7 +170,7 @@ class TranslatorTest {
     @Test
     void aCounterexampleIsAboutTheFunctionOfItsLastStep() throws Exception {
         KernelInput input = new KernelInput.Steps("swapoff", load("mte/swap/unuse-forgets-restore"));
-        assertThat(input.endsIn(Set.of("unuse_pte"))).isTrue();
-        assertThat(input.endsIn(Set.of("mmap_region", "swap_writepage"))).isFalse();
+        assertThat(input.lastStepModelsOneOf(Set.of("unuse_pte"))).isTrue();
+        assertThat(input.lastStepModelsOneOf(Set.of("mmap_region", "swap_writepage"))).isFalse();
     }
 }

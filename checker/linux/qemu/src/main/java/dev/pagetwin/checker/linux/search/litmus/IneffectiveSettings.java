@@ -23,8 +23,8 @@ import java.util.Set;
  * value should not matter, and cases that differ only in those parameters form a <em>family</em>. A setting is reported
  * only if it had no effect in any sampled run of a family.
  */
-public final class IdleSettings {
-    private IdleSettings() {}
+public final class IneffectiveSettings {
+    private IneffectiveSettings() {}
 
     /**
      * Returns one sentence for each ineffective setting. The sentence names the affected cases, unless all are
@@ -34,7 +34,7 @@ public final class IdleSettings {
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
-    public static List<String> of(Litmus test, Column results, Runner runner) {
+    public static List<String> warningsFor(Litmus test, Column results, Runner runner) {
         boolean namesSwap = test.namesSwap();
         Map<String, List<Litmus.Case>> casesByStatement = new LinkedHashMap<>();
         Collection<List<Litmus.Case>> families = Litmus.families(test.cases());

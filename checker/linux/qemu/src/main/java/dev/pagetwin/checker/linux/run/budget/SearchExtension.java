@@ -11,7 +11,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * signs that more work could find one: the kernels differ, changed lines have not run, only races have reached some
  * changed code, or the search still finds new paths through the patch.
  */
-public final class Extension {
+public final class SearchExtension {
     /** The places in the changed code that racing calls have run. */
     private final Set<Integer> sitesOfRaces = new HashSet<>();
 
@@ -29,7 +29,7 @@ public final class Extension {
 
     /** Returns why the search should go on, as the report words it, or null if it should end. */
     @Nullable
-    public String reason(Corpus corpus, boolean hasUnconfirmedBug, boolean needsMoreCoverage) {
+    public String reasonToExtend(Corpus corpus, boolean hasUnconfirmedBug, boolean needsMoreCoverage) {
         if (hasUnconfirmedBug || corpus.changesBehaviour()) {
             return "a difference from the base";
         }

@@ -22,13 +22,13 @@ import java.util.Locale;
  *
  * <p>A failure that may reveal a security bug of a released kernel is <em>withheld</em>: the report shows only its
  * title, and its file goes to a directory that only the user can read. Whether that applies depends on what is known
- * about the base, the kernel without the patch under test. So {@link #of} and {@link #unjudged} return copies of this
+ * about the base, the kernel without the patch under test. So {@link #forBug} and {@link #forUnjudgedFailure} return copies of this
  * record with the right {@link Exposure} for a failure.
  *
  * @param exposure decides which failures are withheld
  */
-public record KernelFailures(KernelTarget target, Capabilities kernel, RunContext context, Exposure exposure) {
-    boolean withheld(Finding finding) {
+public record FailureReporter(KernelTarget target, Capabilities kernel, RunContext context, Exposure exposure) {
+    boolean isWithheld(Finding finding) {
         return exposure.withholds(finding);
     }
 
@@ -36,7 +36,7 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
      * Returns a name for a failure's file: the first 60 characters of its title, and a hash that tells programs apart
      * without revealing them.
      */
-    public static String name(Finding finding) {
+    public static String baseFileName(Finding finding) {
         return String.format(
                 Locale.ROOT,
                 "%.60s-%08x",
@@ -46,7 +46,7 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
 
     /** The place of a failure's file: the private directory if it is withheld, and otherwise {@code --out}. */
     Path path(Finding finding, String fileName) {
-        return (withheld(finding) ? target.privateDirectory() : context.out()).resolve(fileName);
+        return (isWithheld(finding) ? target.privateDirectory() : context.out()).resolve(fileName);
     }
 
     /** Returns the counterexample of a failure, with the command that replays it from {@code file}. */
@@ -54,13 +54,13 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
         return new KernelCex(
                 kernel.release(),
                 kernel.pageSize(),
-                "pagetwin linux replay " + target.options() + " " + file.getFileName(),
+                "pagetwin linux replay " + target.replayOptions() + " " + file.getFileName(),
                 finding);
     }
 
     /** Writes a counterexample, and returns whether that worked. */
     boolean write(Finding finding, Path file) {
-        return write(file, cex(finding, file).print(), withheld(finding));
+        return write(file, cex(finding, file).print(), isWithheld(finding));
     }
 
     /**
@@ -81,16 +81,16 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
     }
 
     /** Returns a copy with the exposure of a bug that triage has judged. */
-    KernelFailures of(Bug bug) {
-        return new KernelFailures(target, kernel, context, exposureOf(bug));
+    FailureReporter forBug(Bug bug) {
+        return new FailureReporter(target, kernel, context, exposureOf(bug));
     }
 
     /**
      * Returns a copy for a failure that is not judged yet. With a base, this failure is always withheld: even if its
      * program is harmless on the patched kernel, it may crash the base.
      */
-    KernelFailures unjudged() {
-        return target.base() == null ? this : new KernelFailures(target, kernel, context, Exposure.BUG_OF_BASE);
+    FailureReporter forUnjudgedFailure() {
+        return target.base() == null ? this : new FailureReporter(target, kernel, context, Exposure.BUG_OF_BASE);
     }
 
     /**
@@ -102,33 +102,33 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
         if (bug.harmsBase() || baseMayHaveRelatedBug) {
             return Exposure.BUG_OF_BASE;
         }
-        return isOfPatch(bug) || bug.isBoundedCache() ? Exposure.NONE : Exposure.SAME_FAILURE;
+        return isCausedByPatch(bug) || bug.isBoundedCache() ? Exposure.NONE : Exposure.SAME_FAILURE;
     }
 
     /** Whether the patch under test is shown to cause a bug. */
-    boolean isOfPatch(Bug bug) {
+    boolean isCausedByPatch(Bug bug) {
         return target.base() != null && bug.isNewAndRuledOutOnBase();
     }
 
     /** The result of a bug that an existing file or test has shown. No file is written. */
-    TestResult replayed(String name, Bug bug) {
-        return of(bug).result(name, bug);
+    TestResult resultWithoutFile(String name, Bug bug) {
+        return forBug(bug).result(name, bug);
     }
 
     /** The result of a bug that a search has found. Unless the bug is known, this writes its counterexample. */
-    TestResult found(Bug bug) {
-        return of(bug).writeAndReport(bug);
+    TestResult resultWithCounterexample(Bug bug) {
+        return forBug(bug).writeAndReport(bug);
     }
 
     private TestResult writeAndReport(Bug bug) {
         Finding finding = bug.finding();
-        TestResult test = result(name(finding), bug);
+        TestResult test = result(baseFileName(finding), bug);
         if (bug.isKnown()) {
             return test;
         }
         Path file = path(finding, test.name() + Counterexamples.EXTENSION);
         boolean written = write(finding, file);
-        if (withheld(finding)) {
+        if (isWithheld(finding)) {
             // Do not attach the file to the result, since the HTML report would then copy it to a public place.
             return written ? test.withDetail(Redaction.ADVICE + "\nwritten to " + file) : test;
         }

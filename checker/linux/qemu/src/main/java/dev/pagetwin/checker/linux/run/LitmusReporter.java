@@ -7,7 +7,7 @@ import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.LitmusReport;
-import dev.pagetwin.checker.linux.search.litmus.IdleSettings;
+import dev.pagetwin.checker.linux.search.litmus.IneffectiveSettings;
 import dev.pagetwin.checker.linux.search.litmus.Sweep;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
@@ -46,8 +46,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param triage holds the failures of the runs
  * @param table the outcomes on the kernel under test, and on the kernel without the patch if there is one
  */
-record SweptTest(
-        KernelRun run, UserTests.@Nullable Built built, Debugger debugger, Triage triage, OutcomeTable<Sweep> table) {
+record LitmusReporter(
+        KernelRun run, UserTests.@Nullable TreeContext built, Debugger debugger, Triage triage, OutcomeTable<Sweep> table) {
 
     /** Adds the test's results. {@code skippedCases} has a sentence for each group of cases that has not run. */
     void addToSummary(List<String> skippedCases) {
@@ -56,11 +56,11 @@ record SweptTest(
             summary.addCounters(table.tested().results().statistics());
         }
         report().addCaveats(summary);
-        Bug bug = triage.newBug();
+        Bug bug = triage.firstNewBug();
         List<TestResult> unmetClaims = judgeUnmetClaims();
         TestResult verdict = bug == null ? verdictByOutcomes(unmetClaims) : verdictByBug(bug);
         TestResult detailed = verdict.withDetail(String.join("\n", detail(bug, skippedCases)));
-        boolean attachesTable = summary.showsTables() && !triage.withholdsAny();
+        boolean attachesTable = summary.showsTables() && !triage.hasPossibleSecurityBug();
         summary.show(attachesTable ? detailed.withOutcomes(table.forReports()) : detailed);
         // A new bug ends the runs early, so after a new bug only the claims that have definitely failed are reported.
         for (TestResult claim : unmetClaims) {
@@ -76,7 +76,7 @@ record SweptTest(
 
     /** Returns a result for each unmet claim, with a run that breaks it unless that could reveal a security bug. */
     private List<TestResult> judgeUnmetClaims() {
-        boolean showsCases = !triage.withholdsAny();
+        boolean showsCases = !triage.hasPossibleSecurityBug();
         FailurePages pages = new FailurePages(run);
         List<TestResult> results = new ArrayList<>();
         for (UnmetClaim unmet : ClaimCheck.unmetIn(table, showsCases)) {
@@ -93,13 +93,13 @@ record SweptTest(
                 table,
                 unmetClaims,
                 table.tested().results().runs(),
-                triage.endedEarly(),
+                triage.hasEndedEarly(),
                 LitmusEvidence.ModelLimits.NONE));
     }
 
     /** The failed result of a test in which a run has met a new bug. */
     private TestResult verdictByBug(Bug bug) {
-        String signature = run.failures().replayed(test().name(), bug).signature();
+        String signature = run.failureReporter().resultWithoutFile(test().name(), bug).signature();
         return VerdictTable.judge(new BugInLitmusTest(test().name(), bug, signature));
     }
 
@@ -108,7 +108,7 @@ record SweptTest(
      */
     private List<String> detail(@Nullable Bug bug, List<String> skippedCases) {
         List<String> lines = new ArrayList<>();
-        if (triage.withholdsAny()) {
+        if (triage.hasPossibleSecurityBug()) {
             lines.addAll(test().questionLines());
             lines.addAll(writePrivately(table.lines()));
         } else {
@@ -119,15 +119,15 @@ record SweptTest(
         for (String statement : whatWasTested) {
             lines.addAll(Wrap.words("  - ", statement));
         }
-        if (bug != null && !run.failures().of(bug).withheld(bug.finding())) {
+        if (bug != null && !run.failureReporter().forBug(bug).isWithheld(bug.finding())) {
             Finding finding = bug.finding();
-            UserTests.Built tree = built;
+            UserTests.TreeContext tree = built;
             RaceSourceLines sourceLines =
                     new RaceSourceLines(run.runner(), tree == null ? null : tree.kernels().stacks());
             lines.addAll(KernelCexText.races(finding, index -> sourceLines.aroundPreemption(finding.program(), index)));
         }
-        if (triage.withholdsAny()) {
-            debugger.noteWithheld();
+        if (triage.hasPossibleSecurityBug()) {
+            debugger.noteThatLogIsWithheld();
         } else {
             lines.addAll(kernelLog());
         }
@@ -141,7 +141,7 @@ record SweptTest(
     private List<String> writePrivately(List<String> tableLines) {
         String text = String.join("\n", tableLines) + "\n";
         Path file = run.target().privateDirectory().resolve("outcomes-" + Digest.of(text) + ".txt");
-        if (tableLines.isEmpty() || !run.failures().write(file, text, /* withheld= */ true)) {
+        if (tableLines.isEmpty() || !run.failureReporter().write(file, text, /* withheld= */ true)) {
             return List.of();
         }
         return List.of("  A run has a possible security bug, so the outcomes are in", "  " + file);
@@ -152,7 +152,7 @@ record SweptTest(
      * since the cases that they name could give away which case has it.
      */
     private List<String> ineffectiveSettings() {
-        return triage.withholdsAny() ? List.of() : IdleSettings.of(test(), table.tested(), run.runner());
+        return triage.hasPossibleSecurityBug() ? List.of() : IneffectiveSettings.warningsFor(test(), table.tested(), run.runner());
     }
 
     /** The kernel log of one run for each outcome. */
@@ -169,7 +169,7 @@ record SweptTest(
 
     /** Reports whether the patched and the unpatched kernel have different outcomes. */
     private void addComparison() {
-        UserTests.Built tree = built;
+        UserTests.TreeContext tree = built;
         boolean strict = tree != null && tree.kernels().noFunctionalChange();
         String change = table.change();
         List<TestResult> changes = new ArrayList<>();
@@ -188,12 +188,12 @@ record SweptTest(
      * order. So the number of runs before a possible security bug would tell which call has it.
      */
     private boolean mustHideRunCounts() {
-        return test().hasAny() && triage.withholdsAny();
+        return test().hasAny() && triage.hasPossibleSecurityBug();
     }
 
     private LitmusReport report() {
-        UserTests.Built tree = built;
-        return new LitmusReport(table, !triage.endedEarly(), tree == null ? null : tree.coverage());
+        UserTests.TreeContext tree = built;
+        return new LitmusReport(table, !triage.hasEndedEarly(), tree == null ? null : tree.coverage());
     }
 
     private Litmus test() {
