@@ -29,8 +29,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * without the patch), and turns the problems that it finds into test results.
  *
  * @param archive what the program adds to the initramfs
- * @param isSelftestOfBase whether the program is a selftest that the base has too. Many selftests have cases that this guest
- *     cannot pass on any kernel.
+ * @param isSelftestOfBase whether the program is a selftest that the base has too. Many selftests have cases that this
+ *     guest cannot pass on any kernel.
  */
 public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfBase) {
     private static final int BYTES_PER_MEGABYTE = 1 << 20;

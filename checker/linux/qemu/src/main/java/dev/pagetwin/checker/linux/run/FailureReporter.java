@@ -22,8 +22,8 @@ import java.util.Locale;
  *
  * <p>A failure that may reveal a security bug of a released kernel is <em>withheld</em>: the report shows only its
  * title, and its file goes to a directory that only the user can read. Whether that applies depends on what is known
- * about the base, the kernel without the patch under test. So {@link #forBug} and {@link #forUnjudgedFailure} return copies of this
- * record with the right {@link Exposure} for a failure.
+ * about the base, the kernel without the patch under test. So {@link #forBug} and {@link #forUnjudgedFailure} return
+ * copies of this record with the right {@link Exposure} for a failure.
  *
  * @param exposure decides which failures are withheld
  */

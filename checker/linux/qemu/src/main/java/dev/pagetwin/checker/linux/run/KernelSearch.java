@@ -64,7 +64,8 @@ public final class KernelSearch {
      * @param indexing null to search without an index
      * @param baseFeatures derives the features of the base from the features of the tested kernel
      * @param changePolicy how differences in behaviour from the base are reported
-     * @param needsMoreCoverage given the kernel instructions that have run, tells whether too few changed lines are covered
+     * @param needsMoreCoverage given the kernel instructions that have run, tells whether too few changed lines are
+     *     covered
      * @param firstTransitions transitions that are known to reach the patch, each given as the state after its call
      * @param changedSourceFunctions the names of the functions that the patch changes in the source
      */

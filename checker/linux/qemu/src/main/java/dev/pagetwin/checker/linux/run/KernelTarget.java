@@ -19,7 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param vm the guest of the kernel under test
  * @param base the guest of the kernel without the patch under test, or null; a failure that the base has too is not new
  * @param replayOptions the options that select this kernel, for the replay command
- * @param knownFailureFiles the files that list this kernel's known failures, used unless the user gives {@code --baseline}
+ * @param knownFailureFiles the files that list this kernel's known failures, used unless the user gives
+ *     {@code --baseline}
  * @param counterexampleFiles the counterexamples that a check replays first
  * @param failFast whether the search ends at the first new failure that is confirmed
  */

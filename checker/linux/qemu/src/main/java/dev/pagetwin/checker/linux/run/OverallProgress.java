@@ -6,9 +6,9 @@ import dev.pagetwin.checker.common.result.RunContext;
 /**
  * Combines the progress of all stages of a run into one percentage, which never goes backwards.
  *
- * <p>Which stages will run is not known in advance. So each stage calls {@link #beginStage} to take a share of what is left.
- * For example, a stage that takes 0.5 when the run is at 40 % moves the bar from 40 % to 70 % as it reports its own
- * progress.
+ * <p>Which stages will run is not known in advance. So each stage calls {@link #beginStage} to take a share of what is
+ * left. For example, a stage that takes 0.5 when the run is at 40 % moves the bar from 40 % to 70 % as it reports its
+ * own progress.
  */
 public final class OverallProgress implements Progress {
     /** The total against which the position is passed on to the display. */

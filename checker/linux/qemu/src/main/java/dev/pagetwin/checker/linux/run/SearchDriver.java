@@ -82,7 +82,8 @@ final class SearchDriver implements Scheduler.Listener {
     /**
      * Runs the search to its end, and reports its bugs even if QEMU fails.
      *
-     * @return the confirmed differences from the base, or null if the search has {@link Triage#hasEndedEarly ended early}
+     * @return the confirmed differences from the base, or null if the search has {@link Triage#hasEndedEarly ended
+     *     early}
      */
     @Nullable
     Comparison runToEnd(Corpus corpus, Scheduler scheduler, Engine engine, SearchBudget budget) {

@@ -28,11 +28,11 @@ import java.util.function.BiFunction;
  * a difference from the unpatched kernel that the specification allows.)
  *
  * <ol>
- *   <li>During the searches, {@link Blame} and {@link ChangeBlame} {@link #register register} a {@link CulpritQuery} for each
+ *   <li>During the searches, {@link Blame} and {@link ChangeBlame} register a {@link CulpritQuery} for each
  *       test result to explain.
- *   <li>Bisection needs further kernel builds, so it waits until the verdict is known. Then {@link #bisectAndExplain} builds and
- *       boots kernels from the middle of the series. Version N is the kernel with the first N patches applied. Each
- *       version is tested for all results whose bisection can use it.
+ *   <li>Bisection needs further kernel builds, so it waits until the verdict is known. Then {@link #bisectAndExplain}
+ *       builds and boots kernels from the middle of the series. Version N is the kernel with the first N patches
+ *       applied. Each version is tested for all results whose bisection can use it.
  *   <li>The culprit is added to each test result.
  * </ol>
  */

@@ -14,8 +14,10 @@ import java.util.List;
  *
  * @param ranOnPatched the instructions that the patched kernel has run; never modified
  * @param ranOnBase the instructions that the base has run; never modified
- * @param samplePrograms a few programs that represent the searches: the failing ones, and some for each path through the patch
- * @param callsReachingPatch the calls that ran changed code, each as the state that it leads to; another search can start from them
+ * @param samplePrograms a few programs that represent the searches: the failing ones, and some for each path through
+ *     the patch
+ * @param callsReachingPatch the calls that ran changed code, each as the state that it leads to; another search can
+ *     start from them
  * @param baseFailures the failures that the base has shown
  */
 record SeriesResults(

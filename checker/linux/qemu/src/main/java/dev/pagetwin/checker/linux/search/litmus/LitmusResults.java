@@ -105,8 +105,8 @@ public final class LitmusResults {
     }
 
     /**
-     * Lists the {@link #notesOnIndirectResults} that only one of two kernels has, which the tables of outcomes do not show. Call this
-     * on the results of the unpatched kernel.
+     * Lists the {@link #notesOnIndirectResults} that only one of two kernels has, which the tables of outcomes do not
+     * show. Call this on the results of the unpatched kernel.
      */
     public List<String> indirectResultsThatDifferFrom(LitmusResults patched) {
         List<String> lines = new ArrayList<>();

@@ -16,8 +16,8 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /**
- * Finds the settings of one program that had no effect, for {@link IneffectiveSettings}. The settings are the arguments of the
- * program's {@code setup} line, and {@code setup.has(arg)} means that one is not at its default.
+ * Finds the settings of one program that had no effect, for {@link IneffectiveSettings}. The settings are the arguments
+ * of the program's {@code setup} line, and {@code setup.has(arg)} means that one is not at its default.
  *
  * <p>Some settings are judged by the program's calls alone: {@code cpus=2} is useless if no call races. For the others,
  * the program runs again, and the kernel's event counters are read after it: {@code zswap=yes} was useless if
