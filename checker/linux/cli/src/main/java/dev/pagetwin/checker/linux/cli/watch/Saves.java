@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.cli.watch;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.setup.BuiltKernel;
+import dev.pagetwin.checker.linux.series.kbuild.program.LocalHeaders;
 import dev.pagetwin.checker.linux.series.kbuild.program.UserProgram;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
@@ -156,7 +157,7 @@ final class Saves implements AutoCloseable {
         for (Path file : UserProgram.filesIn(test.toString())) {
             files.add(file);
             if (file.toString().endsWith(".c")) {
-                files.addAll(UserProgram.headersOf(file));
+                files.addAll(LocalHeaders.headersOf(file));
             } else if (file.toAbsolutePath().toString().contains(UserProgram.SELFTESTS)) {
                 files.add(Path.of(file + ".c"));
             }

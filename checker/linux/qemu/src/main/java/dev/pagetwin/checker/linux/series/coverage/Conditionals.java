@@ -48,7 +48,7 @@ record Conditionals(List<Arm> arms) {
         Truth earlierArmBuilt = Truth.NO;
         List<Formula> negatedEarlierConditions = new ArrayList<>();
         for (IfSection.Arm arm : section.arms()) {
-            Formula conditionHolds = Formula.parse(arm.condition(), /* value= */ true);
+            Formula conditionHolds = Formula.parse(arm.condition(), /* expectedValue= */ true);
             Truth condition = conditionHolds.evaluate(options);
             boolean hasCode = !code.get(arm.first(), arm.last()).isEmpty();
             Truth built = hasCode ? Truth.YES : earlierArmBuilt.not().and(condition);
@@ -56,7 +56,7 @@ record Conditionals(List<Arm> arms) {
             guard.add(conditionHolds);
             Reason absence = whyLeftOut(new Formula.All(guard), options, earlierArmBuilt == Truth.YES);
             arms.add(new Arm(arm.first(), arm.last(), built, absence));
-            negatedEarlierConditions.add(Formula.parse(arm.condition(), /* value= */ false));
+            negatedEarlierConditions.add(Formula.parse(arm.condition(), /* expectedValue= */ false));
             // A header is compiled both as C and as assembly, so after a test of __ASSEMBLY__ later arms may be built
             // too.
             boolean testsLanguage = arm.condition().stream().anyMatch(word -> word.startsWith("__ASSEMBL"));

@@ -3,14 +3,14 @@ package dev.pagetwin.checker.linux.series.kbuild;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
+import dev.pagetwin.checker.linux.series.kbuild.files.WorkspaceLock;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,9 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -49,13 +47,6 @@ public final class BuildCache implements Closeable {
     private static final String SIZE_FILE = "size";
 
     private static final double BYTES_PER_GB = 1e9;
-
-    /**
-     * The workspace lock files that a thread of this process has open. A file lock belongs to the whole process, and
-     * closing any channel to the file releases it. A second thread that opened and closed the file would thus release
-     * the first thread's lock. So a thread may open a lock file only after it has added the path to this set.
-     */
-    private static final Set<Path> LOCKED_BY_THIS_PROCESS = ConcurrentHashMap.newKeySet();
 
     private final Path root;
 
@@ -162,16 +153,16 @@ public final class BuildCache implements Closeable {
 
     /** Evicts the least recently used entries until the rest fit into {@code limit} bytes, or are all in use. */
     void trim(long limit) throws IOException {
-        record Aged(Path entry, long lastUse, long bytes) {}
-        List<Aged> byAge = new ArrayList<>();
+        record SizedEntry(Path entry, long lastUse, long bytes) {}
+        List<SizedEntry> oldestFirst = new ArrayList<>();
         for (Path entry : entries(Kind.values())) {
-            byAge.add(new Aged(entry, entry.toFile().lastModified(), sizeOf(entry)));
+            oldestFirst.add(new SizedEntry(entry, entry.toFile().lastModified(), sizeOf(entry)));
         }
-        byAge.sort(Comparator.comparingLong(Aged::lastUse));
-        long total = byAge.stream().mapToLong(Aged::bytes).sum();
-        for (Aged oldest : byAge) {
-            if (total > limit && evict(oldest.entry())) {
-                total -= oldest.bytes();
+        oldestFirst.sort(Comparator.comparingLong(SizedEntry::lastUse));
+        long total = oldestFirst.stream().mapToLong(SizedEntry::bytes).sum();
+        for (SizedEntry candidate : oldestFirst) {
+            if (total > limit && evict(candidate.entry())) {
+                total -= candidate.bytes();
             }
         }
     }
@@ -192,9 +183,9 @@ public final class BuildCache implements Closeable {
         }
         // The file is missing for other kinds of entry, and for a workspace that another build has locked. The entry is
         // then measured now.
-        String known = StateFiles.read(sizeFile);
-        boolean isNumber = known.matches("\\d{1,18}");
-        return isNumber ? Long.parseLong(known) : Directories.size(entry);
+        String storedSize = StateFiles.read(sizeFile);
+        boolean isNumber = storedSize.matches("\\d{1,18}");
+        return isNumber ? Long.parseLong(storedSize) : Directories.size(entry);
     }
 
     /** Forgets a workspace's remembered size, after a change to its files. The caller holds the workspace's lock. */
@@ -293,20 +284,6 @@ public final class BuildCache implements Closeable {
      * another thread or process holds the lock.
      */
     boolean tryLocked(Path workspace, Directories.Work work) throws IOException {
-        Path file = Files.createDirectories(root.resolve("locks")).resolve(Directories.name(workspace));
-        boolean isHeldInThisProcess = !LOCKED_BY_THIS_PROCESS.add(file);
-        if (isHeldInThisProcess) {
-            return false;
-        }
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            boolean isHeldByOtherProcess = channel.tryLock() == null;
-            if (isHeldByOtherProcess) {
-                return false;
-            }
-            work.fill(workspace);
-            return true;
-        } finally {
-            LOCKED_BY_THIS_PROCESS.remove(file);
-        }
+        return new WorkspaceLock(root.resolve("locks")).tryLocked(workspace, work);
     }
 }

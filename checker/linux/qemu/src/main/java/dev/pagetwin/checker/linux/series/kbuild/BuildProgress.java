@@ -58,11 +58,11 @@ final class BuildProgress {
      * @return a callback that reports the progress, given the objects that make has started so far
      */
     Consumer<List<String>> compiling(Path tree, List<String> objects) {
-        Map<String, Long> work = new HashMap<>();
-        objects.forEach(stem -> work.put(
+        Map<String, Long> workByObject = new HashMap<>();
+        objects.forEach(stem -> workByObject.put(
                 stem, estimateWork(stem, tree.resolve(stem + ".c").toFile().length())));
         long start = System.nanoTime();
-        return started -> compiled(work, started, (System.nanoTime() - start) / 1e9);
+        return started -> compiled(workByObject, started, (System.nanoTime() - start) / 1e9);
     }
 
     /**
@@ -74,16 +74,16 @@ final class BuildProgress {
     }
 
     /** Reports the progress after some seconds, given each object's work and the objects that make has started. */
-    void compiled(Map<String, Long> work, List<String> started, double seconds) {
+    void compiled(Map<String, Long> workByObject, List<String> started, double seconds) {
         List<String> startedTargets =
-                started.stream().filter(work::containsKey).distinct().toList();
-        long total = work.values().stream().mapToLong(Long::longValue).sum() + LINK_WORK;
+                started.stream().filter(workByObject::containsKey).distinct().toList();
+        long total = workByObject.values().stream().mapToLong(Long::longValue).sum() + LINK_WORK;
         long done = startedTargets.stream()
-                .mapToLong(stem -> work.getOrDefault(stem, 0L))
+                .mapToLong(stem -> workByObject.getOrDefault(stem, 0L))
                 .sum();
-        String message = startedTargets.size() == work.size()
+        String message = startedTargets.size() == workByObject.size()
                 ? "linking"
-                : "compiling file " + startedTargets.size() + " of " + work.size();
+                : "compiling file " + startedTargets.size() + " of " + workByObject.size();
         if (seconds >= MEASURING_SECONDS && done > 0) {
             long left = (long) Math.ceil(seconds * (total - done) / done);
             message += ", about " + rounded(left) + " left";

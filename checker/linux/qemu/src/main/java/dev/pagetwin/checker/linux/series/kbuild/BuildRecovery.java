@@ -1,6 +1,10 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.linux.series.kbuild.files.ElfFile;
+import dev.pagetwin.checker.linux.series.kbuild.files.KbuildTarget;
+import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet;
+import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,7 +54,7 @@ record BuildRecovery(Workspace workspace) {
             untrusted.addAll(unfinishedTargets(files));
         }
         if (!untrusted.isEmpty()) {
-            workspace.active().set(ObjectSet.State.BUILT, "");
+            workspace.active().markBuildIncomplete();
             workspace.cache().discard(workspace.recordedSteps());
             for (KbuildTarget target : untrusted) {
                 target.delete();
@@ -65,8 +69,7 @@ record BuildRecovery(Workspace workspace) {
 
     /** Returns the targets among these files that are visibly incomplete. */
     private Set<KbuildTarget> damagedTargets(List<Path> files) throws IOException {
-        // BUILT holds the key of the last completed build. It is empty if that build did not finish.
-        boolean buildCompleted = !workspace.active().get(ObjectSet.State.BUILT).isEmpty();
+        boolean buildCompleted = workspace.active().hasCompleteBuild();
         Set<KbuildTarget> damaged = new HashSet<>();
         for (Path file : files) {
             KbuildTarget target = KbuildTarget.owning(file);

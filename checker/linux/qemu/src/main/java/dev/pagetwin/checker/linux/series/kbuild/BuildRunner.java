@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -28,9 +29,9 @@ import java.util.function.Consumer;
  *   <li>{@link BuildRecovery} is told when it begins and ends, so that the next build can delete half-written files.
  * </ul>
  *
- * @param strict the C files that are compiled exactly as kbuild asks, without the precompiled header
+ * @param filesWithoutPch the C files that are compiled exactly as kbuild asks, without the precompiled header
  */
-record BuildRunner(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgress progress) {
+record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, BuildProgress progress) {
     /**
      * A shell script that runs its arguments as a command. A background job waits for the end of stdin, which is a pipe
      * from the JVM, and then kills the whole process group. So the build ends even if the JVM is killed.
@@ -151,7 +152,7 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> strict, Bui
         List<String> command = new ArrayList<>(environment);
         command.add("PAGETWIN_PCH=" + workspace.precompiled());
         command.add("PAGETWIN_STEPS=" + workspace.recordedSteps());
-        command.add("PAGETWIN_CHANGED=" + String.join(" ", strict));
+        command.add("PAGETWIN_CHANGED=" + String.join(" ", filesWithoutPch));
         command.addAll(List.of("setsid", "-w", "bash", "-c", SUPERVISOR, "kbuild"));
         // flock must come after the supervisor, which would otherwise close the lock's file descriptor.
         command.addAll(workspace.writerLock().commandPrefix());

@@ -29,7 +29,7 @@ final class CachedKernel {
         Files.write(directory.resolve("inputs"), records.inputs(targets));
         Files.write(directory.resolve("warnings"), records.warnings(targets));
         Files.write(directory.resolve("notes"), notes);
-        Files.writeString(directory.resolve("layout"), make.layout());
+        Files.writeString(directory.resolve("layout"), new LayoutScript(workspace, make.tools(), make).run());
         Path sourceRoot = Make.DEBUG_PREFIX.resolve("source");
         Files.writeString(directory.resolve("source-root"), sourceRoot.toString());
         Files.writeString(directory.resolve("description"), name);

@@ -2,8 +2,11 @@ package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.linux.series.kbuild.files.KbuildTarget;
+import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -48,11 +51,9 @@ record CompileCommand(String object, @Nullable CommonHeaders common, String argu
     static Optional<CompileCommand> of(Workspace workspace, String object, String commandFileText) throws IOException {
         KbuildTarget target = new KbuildTarget(workspace.objects().resolve(object));
         Matcher saved = SAVED_COMMAND.matcher(commandFileText);
-        if (!saved.lookingAt()
-                || UNSUPPORTED_OPTION.matcher(saved.group()).find()
-                || !Files.exists(target.file())
-                || !Files.exists(target.warningsFile())
-                || Files.size(target.warningsFile()) > 0) {
+        boolean isSupportedCommand =
+                saved.lookingAt() && !UNSUPPORTED_OPTION.matcher(saved.group()).find();
+        if (!isSupportedCommand || !wasBuiltWithoutWarnings(target)) {
             return Optional.empty();
         }
         CommonHeaders common = null;
@@ -64,15 +65,23 @@ record CompileCommand(String object, @Nullable CommonHeaders common, String argu
                     .lines()
                     .map(line -> line.replaceFirst("^// ", ""))
                     .toList();
-            common = new CommonHeaders(
-                    comments.get(0),
-                    comments.get(1) + " -include " + workspace.directory().resolve("common-headers.h"));
-            arguments = "-include " + target.namesFile() + " " + comments.get(2);
+            String compilerWithFlags = comments.get(0);
+            String includeOptions = comments.get(1);
+            String ownArguments = comments.get(2);
+            Path commonHeaders = workspace.directory().resolve("common-headers.h");
+            common = new CommonHeaders(compilerWithFlags, includeOptions + " -include " + commonHeaders);
+            arguments = "-include " + target.namesFile() + " " + ownArguments;
         }
         String key = Digest.of(
                 saved.group(), Files.getLastModifiedTime(target.file()).toString());
         return Optional.of(new CompileCommand(
                 object, common, DEPENDENCY_OPTION.matcher(arguments).replaceAll(""), key));
+    }
+
+    private static boolean wasBuiltWithoutWarnings(KbuildTarget target) throws IOException {
+        return Files.exists(target.file())
+                && Files.exists(target.warningsFile())
+                && Files.size(target.warningsFile()) == 0;
     }
 
     /** The command that gives the compiler's errors and warnings. -fsyntax-only would miss those about unused code. */

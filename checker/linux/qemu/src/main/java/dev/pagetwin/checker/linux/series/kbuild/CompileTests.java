@@ -2,6 +2,8 @@ package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
+import dev.pagetwin.checker.linux.series.kbuild.files.VersionFiles;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.io.IOException;
@@ -17,76 +19,38 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Two checks that compile single files and build no kernel. Their results are cached.
+ * Checks that the tree compiles after each patch of a series but the last, as {@code git bisect} needs. {@link
+ * KernelBuilder#middlePatches} is the caller. To be quick, no kernel is built:
  *
- * <ul>
- *   <li>{@link #newWarnings} finds the compiler warnings that a series introduces.
- *   <li>{@link #middlePatches} checks that the tree compiles after each patch but the last, as {@code git bisect}
- *       needs. To be quick, it checks only the syntax of the files that the patch may have broken.
- * </ul>
- *
- * <p>A patch's {@code index} counts from 0. A map called {@code includers} gives, for each included file, one C file
- * that includes it. The <em>base</em> is the tree without the series, and a <em>version</em> is the tree after one of
- * the patches. The {@code inputs()} of a {@link Build} are the source files and headers that it has read.
+ * <ol>
+ *   <li>For each patch, the files that it may have broken are chosen. A changed header is tested through one C file
+ *       that includes it.
+ *   <li>A patch passes at once if the build of the whole series has already compiled the same files.
+ *   <li>Otherwise the compiler checks the syntax of the files, and the result is cached.
+ * </ol>
  */
-record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
+record CompileTests(SeriesWorkspace workspace, Jobs jobs, BuildCache cache) {
     /** An {@code #include} line. The group is the name of the included file. */
     private static final Pattern INCLUDE = Pattern.compile("(?m)^#\\s*include\\s*[<\"]([^>\"]+)");
 
     /** The file that tests a header which no C file includes directly. This file reads most of mm's headers. */
     private static final String CENTRAL_FILE = "mm/memory.c";
 
-    /** Returns the warnings that the patched kernel has and the base does not have. */
-    List<Warning> newWarnings(Build base, Build patched) throws IOException {
-        List<Warning> before = new ArrayList<>(Warning.read(base.warnings()));
-        List<Warning> after = Warning.read(patched.warnings());
-        // Collect the C files that seem to have a new warning, and that the base compiles too. A warning names the
-        // object file that was being compiled.
-        Set<String> sources = new TreeSet<>();
-        Warning.added(before, after)
-                .forEach(warning -> sources.add(warning.object().replaceFirst("o$", "c")));
-        sources.retainAll(base.inputs());
-        if (!sources.isEmpty()) {
-            // The base was compiled with a precompiled header and other flags, which can hide a warning. So compile
-            // these files of the base exactly as kbuild would, before the series is blamed.
-            Path result = cache.result(Digest.of(base.directory().toString(), sources.toString()));
-            // Unless the result is cached, compile in a throwaway copy of the objects.
-            builds.inScratch(() -> Files.exists(result), locked -> StateFiles.write(result, warningsOfBase(sources)));
-            before.addAll(Warning.read(result));
-        }
-        return Warning.added(before, after);
-    }
-
-    /** Compiles some files of the base without the precompiled header, and returns their warnings. */
-    private String warningsOfBase(Set<String> sources) throws IOException {
-        Make make = builds.configure(builds.job(jobs.series().base()), sources).make();
-        try {
-            make.compileOnly(sources);
-        } catch (CompileError e) {
-            // Compiled exactly as kbuild asks, a file may fail, for example under -Werror. Its warnings are still
-            // recorded.
-        }
-        List<String> objects =
-                sources.stream().map(path -> path.replaceFirst("c$", "o")).toList();
-        return String.join("\n", new BuildRecords(make.workspace()).warnings(objects));
-    }
-
     /** Checks the syntax of the affected files after each patch but the last, and returns the results in order. */
     List<MiddlePatch> middlePatches(Build base, Build patched) throws IOException {
         List<PlannedTest> plan = planTests(base, patched);
-        // Unless all results are cached, run the remaining checks in a throwaway copy of the objects.
-        builds.inScratch(() -> plan.stream().allMatch(PlannedTest::isDone), locked -> {
+        workspace.inScratch(() -> plan.stream().allMatch(PlannedTest::isDone), locked -> {
             for (PlannedTest test : plan) {
                 if (!test.isDone()) {
                     StateFiles.write(
                             test.resultFile(),
-                            testPatch(test.index(), test.sources()).text());
+                            testPatch(test.patchIndex(), test.sources()).text());
                 }
             }
         });
         List<MiddlePatch> results = new ArrayList<>();
         for (PlannedTest test : plan) {
-            results.add(MiddlePatch.parse(test.index() + 1, StateFiles.read(test.resultFile())));
+            results.add(MiddlePatch.parse(/* number= */ test.patchIndex() + 1, StateFiles.read(test.resultFile())));
         }
         return results;
     }
@@ -97,7 +61,7 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
      * @param sources the files to check after the patch
      * @param resultFile where the cache keeps the result
      */
-    private record PlannedTest(int index, Set<String> sources, Path resultFile) {
+    private record PlannedTest(int patchIndex, Set<String> sources, Path resultFile) {
         boolean isDone() {
             return Files.exists(resultFile);
         }
@@ -110,21 +74,21 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     private List<PlannedTest> planTests(Build base, Build patched) throws IOException {
         List<Series.Patch> patches = jobs.series().patches();
         // A single patch needs no check, so the costly search for includers is then skipped.
-        Map<String, String> includers = patches.size() > 1 ? includers(patched) : Map.of();
+        Map<String, String> includerByFile = patches.size() > 1 ? findIncluders(patched) : Map.of();
         List<PlannedTest> plan = new ArrayList<>();
         // The cache key of each check includes the key of the check before it. All checks run on the same objects, so
         // the Makefiles of earlier patches may have influenced the result.
         String key = Digest.of(base.directory().toString(), patched.directory().toString());
-        for (int index = 0; index < patches.size() - 1; index++) {
-            Set<String> sources = sourcesToTest(index, includers);
-            boolean covered = isCoveredByLastBuild(index, sources, includers);
-            key = Digest.of(key, patches.get(index).after().toString(), sources.toString(), String.valueOf(covered));
+        for (int patchIndex = 0; patchIndex < patches.size() - 1; patchIndex++) {
+            Set<String> sources = sourcesToTest(patchIndex, includerByFile);
+            boolean isAlreadyCompiled = isCompiledByFinalBuild(patchIndex, sources, includerByFile);
+            key = Digest.of(key, patches.get(patchIndex).after().toString(), sources.toString(), String.valueOf(isAlreadyCompiled));
             Path resultFile = cache.result(key);
-            if (covered) {
-                MiddlePatch passed = new MiddlePatch(index + 1, MiddlePatch.Status.COMPILES, /* files= */ 0, List.of());
+            if (isAlreadyCompiled) {
+                MiddlePatch passed = new MiddlePatch(patchIndex + 1, MiddlePatch.Status.COMPILES, /* files= */ 0, List.of());
                 StateFiles.write(resultFile, passed.text());
             }
-            plan.add(new PlannedTest(index, sources, resultFile));
+            plan.add(new PlannedTest(patchIndex, sources, resultFile));
         }
         return plan;
     }
@@ -140,11 +104,11 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
      *
      * <p>A header, or a C file that another includes, is replaced by one C file that includes it.
      */
-    private Set<String> sourcesToTest(int index, Map<String, String> includers) throws IOException {
+    private Set<String> sourcesToTest(int patchIndex, Map<String, String> includerByFile) throws IOException {
         Series series = jobs.series();
-        Overlay version = series.patches().get(index).after();
+        Overlay version = series.patches().get(patchIndex).after();
         Overlay previous =
-                index == 0 ? series.base() : series.patches().get(index - 1).after();
+                patchIndex == 0 ? series.base() : series.patches().get(patchIndex - 1).after();
         Set<String> paths = jobs.changed(previous, version);
         for (String path : List.copyOf(paths)) {
             if (!Jobs.isSource(path)) {
@@ -156,10 +120,10 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
             if (path.endsWith(".h")) {
                 // include/linux/mm.h is included as linux/mm.h.
                 String includedName = path.replaceFirst(".*include/", "");
-                sources.add(includers.getOrDefault(includedName, CENTRAL_FILE));
+                sources.add(includerByFile.getOrDefault(includedName, CENTRAL_FILE));
             } else if (Jobs.isSource(path)) {
                 // A C file that another C file includes is not compiled by itself.
-                sources.add(path.endsWith(".c") ? includers.getOrDefault(path, path) : path);
+                sources.add(path.endsWith(".c") ? includerByFile.getOrDefault(path, path) : path);
             }
         }
         return sources;
@@ -184,20 +148,20 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     }
 
     private String text(Overlay version, String path) throws IOException {
-        return Snapshot.read(jobs.tree(), version, path).text();
+        return VersionFiles.read(jobs.tree(), version, path).text();
     }
 
     /**
      * Whether the build of the patched kernel has already tested these files as they are after the patch at an index.
      * That is so if later patches change neither these files nor anything that they may depend on.
      */
-    private boolean isCoveredByLastBuild(int index, Set<String> sources, Map<String, String> includers)
+    private boolean isCompiledByFinalBuild(int patchIndex, Set<String> sources, Map<String, String> includerByFile)
             throws IOException {
         Series series = jobs.series();
-        Set<String> changedLater = jobs.changed(series.patches().get(index).after(), series.patched());
+        Set<String> changedLater = jobs.changed(series.patches().get(patchIndex).after(), series.patched());
         // Each later change must be to an ordinary kernel C file that is not tested here, and that no file includes.
         return changedLater.stream()
-                .allMatch(path -> Jobs.isOnlyCompiled(path) && !sources.contains(path) && !includers.containsKey(path));
+                .allMatch(path -> Jobs.isOnlyCompiled(path) && !sources.contains(path) && !includerByFile.containsKey(path));
     }
 
     /**
@@ -205,32 +169,31 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
      * keys. For {@code #include "internal.h"} in {@code mm/rmap.c}, they are {@code internal.h} and {@code
      * mm/internal.h}.
      */
-    private Map<String, String> includers(Build patched) throws IOException {
-        Map<String, String> includers = new HashMap<>();
+    private Map<String, String> findIncluders(Build patched) throws IOException {
+        Map<String, String> includerByFile = new HashMap<>();
         for (String path : new TreeSet<>(patched.inputs())) {
             if (path.endsWith(".c")) {
                 Matcher include = INCLUDE.matcher(text(jobs.series().patched(), path));
                 while (include.find()) {
                     String name = String.valueOf(include.group(1));
-                    includers.put(name, path);
-                    includers.put(path.substring(0, path.lastIndexOf('/') + 1) + name, path);
+                    includerByFile.put(name, path);
+                    includerByFile.put(path.substring(0, path.lastIndexOf('/') + 1) + name, path);
                 }
             }
         }
-        return includers;
+        return includerByFile;
     }
 
     /** Puts the tree after the patch at an index into the workspace, and checks the syntax of some files. */
-    private MiddlePatch testPatch(int index, Set<String> sources) throws IOException {
+    private MiddlePatch testPatch(int patchIndex, Set<String> sources) throws IOException {
         List<Series.Patch> patches = jobs.series().patches();
-        int number = index + 1;
+        int number = patchIndex + 1;
         try {
-            SeriesBuilds.Configured version =
-                    builds.configure(builds.job(patches.get(index).after()), sources);
+            SeriesWorkspace.Configured version =
+                    workspace.configure(workspace.job(patches.get(patchIndex).after()), sources);
             boolean editsNoBuildFile = version.edited().stream().allMatch(path -> path.matches(".*\\.[chS]"));
-            // The rules are the Makefiles and the config. If they are unchanged, make can take a faster path.
-            boolean sameRules = version.sameRules() && editsNoBuildFile;
-            int files = version.make().checkSyntax(sameRules, "compiling patch " + number + " of " + patches.size());
+            boolean hasSameBuildRules = version.hasSameBuildRules() && editsNoBuildFile;
+            int files = version.make().checkSyntax(hasSameBuildRules, "compiling patch " + number + " of " + patches.size());
             return new MiddlePatch(number, MiddlePatch.Status.COMPILES, files, List.of());
         } catch (CompileError e) {
             return new MiddlePatch(number, MiddlePatch.Status.BROKEN, /* files= */ 0, e.output());

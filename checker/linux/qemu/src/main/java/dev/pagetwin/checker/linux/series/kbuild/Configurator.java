@@ -4,6 +4,8 @@ import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.guest.setup.KernelConfig;
 import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
+import dev.pagetwin.checker.linux.series.kbuild.files.Kconfig;
+import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,11 +27,10 @@ record Configurator(Make make, ConfigRequest request) {
      * @throws BadInput if a required option, or an option in the user's fragment, did not take effect
      */
     List<String> configure(Map<String, String> files, List<String> added) throws IOException {
-        // The request pins an option if the user's fragment sets it. Such an option keeps the user's value.
-        List<String> unpinned =
+        List<String> notSetByUser =
                 added.stream().filter(option -> !request.pins(option)).toList();
-        Map<String, String> result = runKconfig(digestsOfRules(files), unpinned);
-        check(result);
+        Map<String, String> result = runKconfig(digestsOfRules(files), notSetByUser);
+        requireRequestedValues(result);
         return notes(result, added);
     }
 
@@ -48,7 +49,7 @@ record Configurator(Make make, ConfigRequest request) {
         return "y".equals(config.get(option));
     }
 
-    private Path file() {
+    private Path configFile() {
         return make.workspace().config();
     }
 
@@ -62,18 +63,23 @@ record Configurator(Make make, ConfigRequest request) {
     private Map<String, String> runKconfig(String rules, Collection<String> extra) throws IOException {
         String text = request.text(extra);
         Path stamp = make.workspace().active().directory().resolve("configured");
-        if (!StateFiles.read(stamp).equals(Digest.of(make.tools().prefix() + rules, text, StateFiles.read(file())))) {
+        if (!StateFiles.read(stamp).equals(digestOfRun(rules, text))) {
             // A full config is completed with olddefconfig. A fragment is applied on top of allnoconfig.
-            Path input = request.full() ? file() : make.workspace().fragment();
+            Path input = request.full() ? configFile() : make.workspace().fragment();
             StateFiles.write(input, text);
             make.configure(request.full() ? "olddefconfig" : "allnoconfig", input);
-            StateFiles.write(stamp, Digest.of(make.tools().prefix() + rules, text, StateFiles.read(file())));
+            StateFiles.write(stamp, digestOfRun(rules, text));
         }
-        return ConfigRequest.parse(file().toString(), StateFiles.read(file()));
+        return ConfigRequest.parse(configFile().toString(), StateFiles.read(configFile()));
+    }
+
+    /** Returns a digest of Kconfig's inputs, and of .config as it is now. */
+    private String digestOfRun(String rules, String requestText) throws IOException {
+        return Digest.of(make.tools().prefix() + rules, requestText, StateFiles.read(configFile()));
     }
 
     /** Returns the user's options that have another value in the resulting config. */
-    private List<String> overridden(Map<String, String> result) {
+    private List<String> overriddenUserOptions(Map<String, String> result) {
         List<String> options = new ArrayList<>(request.user().keySet());
         options.removeIf(
                 option -> result.getOrDefault(option, "n").equals(request.user().get(option)));
@@ -83,10 +89,10 @@ record Configurator(Make make, ConfigRequest request) {
     /**
      * Throws {@link BadInput} if Kconfig has changed an option of the user's fragment, or left a required option off.
      */
-    private void check(Map<String, String> result) {
+    private void requireRequestedValues(Map<String, String> result) {
         List<String> errors = new ArrayList<>();
         List<String> required = request.required();
-        for (String option : overridden(result)) {
+        for (String option : overriddenUserOptions(result)) {
             if (request.pins(option)) {
 
                 errors.add(request.origin() + ": found " + option + "=" + result.getOrDefault(option, "n")
@@ -114,14 +120,14 @@ record Configurator(Make make, ConfigRequest request) {
         List<String> notes = new ArrayList<>();
         addIfAny(notes, "new options switched on", added.stream().filter(option -> isOn(result, option)));
         addIfAny(notes, "new options that stayed off", added.stream().filter(option -> !isOn(result, option)));
-        List<String> overridden = overridden(result);
+        List<String> overridden = overriddenUserOptions(result);
         addIfAny(notes, "built in on top of --config", overridden.stream().filter(option -> isOn(result, option)));
         addIfAny(
                 notes, "changed or dropped from --config", overridden.stream().filter(option -> !isOn(result, option)));
         if (result.containsValue("m")) {
             notes.add("modules (=m) were not built");
         }
-        KernelConfig.missing(StateFiles.read(file())).forEach(missing -> notes.add(missing.line()));
+        KernelConfig.missing(StateFiles.read(configFile())).forEach(missing -> notes.add(missing.line()));
         return notes;
     }
 

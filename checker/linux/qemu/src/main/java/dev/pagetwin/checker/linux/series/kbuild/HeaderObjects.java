@@ -2,7 +2,11 @@ package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.linux.series.kbuild.ObjectSet.State;
+import dev.pagetwin.checker.linux.series.kbuild.files.KbuildTarget;
+import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet;
+import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet.State;
+import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
+import dev.pagetwin.checker.linux.series.kbuild.files.VersionFiles;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.reuse.ChangedHeaders;
 import java.io.IOException;
@@ -34,13 +38,13 @@ import java.util.regex.Pattern;
  * <p>The set depends only on the base and the headers. It is marked as valid only at the very end, so a killed run
  * leaves nothing to repair.
  */
-record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
+record HeaderObjects(SeriesWorkspace seriesWorkspace, Jobs jobs, Workspace workspace) {
     /**
      * Matches the files whose changes cannot alter the config. Objects are reused only if all changed files match. The
      * reason is that a reused object's .cmd file does not list the config options that the new headers test, so make
      * would not notice a change of these options.
      */
-    private static final Pattern KEEPS_CONFIG =
+    private static final Pattern CANNOT_ALTER_CONFIG =
             Pattern.compile("(?!scripts/).*\\.[chS]|(?!arch/|scripts/).+/Makefile|MAINTAINERS");
 
     /**
@@ -57,10 +61,8 @@ record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
         Set<String> changed = jobs.changed(version);
         Map<String, Overlay.Entry> headers = new TreeMap<>();
         for (String path : changed) {
-            Overlay.Entry entry = Snapshot.read(jobs.tree(), version, path);
-            if (!KEEPS_CONFIG.matcher(path).matches()
-                    || entry.kind() == Overlay.Kind.SYMLINK
-                    || inBase(path).kind() == Overlay.Kind.SYMLINK) {
+            Overlay.Entry entry = VersionFiles.read(jobs.tree(), version, path);
+            if (!CANNOT_ALTER_CONFIG.matcher(path).matches() || isSymlinkBeforeOrAfter(path, entry)) {
                 return Optional.empty();
             }
             if (path.endsWith(".h")) {
@@ -71,7 +73,7 @@ record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
             return Optional.empty();
         }
         ObjectSet set = workspace.headerSet();
-        String key = Digest.of(base.get(State.BUILT), headers.toString());
+        String key = Digest.of(base.lastBuiltKey(), headers.toString());
         // The set records the base and the headers for which it was made. Make it again if they differ.
         if (!set.get(State.HEADERS).equals(key)) {
             workspace.useCopy(base, set);
@@ -84,40 +86,44 @@ record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
         return set.get(State.REUSED).isEmpty() ? Optional.empty() : Optional.of(set);
     }
 
-    private Overlay.Entry inBase(String path) throws IOException {
-        return Snapshot.read(jobs.tree(), jobs.series().base(), path);
+    private boolean isSymlinkBeforeOrAfter(String path, Overlay.Entry after) throws IOException {
+        return after.kind() == Overlay.Kind.SYMLINK || readFromBase(path).kind() == Overlay.Kind.SYMLINK;
+    }
+
+    private Overlay.Entry readFromBase(String path) throws IOException {
+        return VersionFiles.read(jobs.tree(), jobs.series().base(), path);
     }
 
     /** Does steps 2 to 4 of the class comment on the active set, and records which objects were reused. */
     private void reuseObjects(Map<String, Overlay.Entry> headers) throws IOException {
-        Jobs.Job baseJob = builds.job(jobs.series().base());
-        Make make = builds.configure(baseJob, /* strict= */ Set.of()).make();
-        Preprocessor base = new Preprocessor(make, workspace.preprocessed(), baseJob.key());
-        List<CompileCommand> readers = preprocessReaders(base, headers.keySet());
+        Jobs.Job baseJob = seriesWorkspace.baseJob();
+        Make make = seriesWorkspace.configure(baseJob, /* filesWithoutPch= */ Set.of()).make();
+        Preprocessor basePreprocessor = new Preprocessor(make, workspace.preprocessed(), baseJob.key());
+        List<CompileCommand> readers = preprocessReaders(basePreprocessor, headers.keySet());
 
         // Put the base's sources into the workspace, with only the changed headers on top.
         Overlay withHeaders = new Overlay(new TreeMap<>(jobs.series().base().files()));
         withHeaders.files().putAll(headers);
-        new SourceCopy(workspace, make.progress()).sync(jobs.disk().with(withHeaders), /* strict= */ Set.of());
+        new SourceCopy(workspace, make.progress()).sync(jobs.disk().with(withHeaders), /* filesWithoutPch= */ Set.of());
         ChangedHeaders changed = new ChangedHeaders(this::treePath);
         for (Map.Entry<String, Overlay.Entry> header : headers.entrySet()) {
             changed.add(
                     header.getKey(),
-                    inBase(header.getKey()).text(),
+                    readFromBase(header.getKey()).text(),
                     header.getValue().text());
         }
 
         ObjectSet set = workspace.active();
-        Preprocessor patched = new Preprocessor(make, set.directory().resolve("preprocessed"), /* version= */ "");
-        HeaderUsers users = new HeaderUsers(base, patched, changed);
-        Map<String, byte[]> reusable = users.findReusable(readers);
-        Directories.delete(patched.directory());
+        Preprocessor patchedPreprocessor = new Preprocessor(make, set.directory().resolve("preprocessed"), /* version= */ "");
+        HeaderUsers comparison = new HeaderUsers(basePreprocessor, patchedPreprocessor, changed);
+        Map<String, byte[]> reusable = comparison.findReusable(readers);
+        Directories.delete(patchedPreprocessor.directory());
         for (Map.Entry<String, byte[]> object : reusable.entrySet()) {
             // This also makes the object newer than the headers.
             Files.write(workspace.objects().resolve(object.getKey()), object.getValue());
         }
         set.set(State.REUSED, String.join("\n", reusable.keySet()));
-        set.set(State.REASONS, String.join("\n", users.reasons()));
+        set.set(State.REASONS, String.join("\n", comparison.reasons()));
     }
 
     /**
@@ -125,22 +131,22 @@ record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
      * read a header if its .cmd file lists a dependency with the same base name.
      */
     private List<CompileCommand> preprocessReaders(Preprocessor base, Set<String> headers) throws IOException {
-        List<String> names = headers.stream()
+        List<String> baseNames = headers.stream()
                 .map(path -> "/" + Directories.name(Path.of(path)))
                 .toList();
-        List<CompileCommand> commands = new ArrayList<>();
+        List<CompileCommand> allCommands = new ArrayList<>();
         List<CompileCommand> readers = new ArrayList<>();
         for (String object :
                 new TreeSet<>(new BuildRecords(workspace).targets(base.make().tools()))) {
             String commandFileText =
                     StateFiles.read(new KbuildTarget(workspace.objects().resolve(object)).commandFile());
             Optional<CompileCommand> command = CompileCommand.of(workspace, object, commandFileText);
-            command.ifPresent(commands::add);
-            if (names.stream().anyMatch(commandFileText::contains)) {
+            command.ifPresent(allCommands::add);
+            if (baseNames.stream().anyMatch(commandFileText::contains)) {
                 command.ifPresent(readers::add);
             }
         }
-        base.keepOnly(commands);
+        base.keepOnly(allCommands);
         base.runOnCommonHeaders(readers);
         base.runOnSources(readers);
         return readers;

@@ -22,25 +22,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Finds the object files that a change to headers does not affect, so that {@link HeaderObjects} can reuse them. It
- * compares the preprocessed source of each C file before and after the change.
+ * compares the preprocessed source of each C file before and after the change:
  *
- * <p>Most files start with the same precompiled {@link CommonHeaders}, of which there are a few variants. The part of a
- * file's preprocessed source that comes from them is its <em>prefix</em>. Each variant is compared only once. The rest
- * of the source is the file's <em>own part</em>, which is preprocessed again only if the change may alter it. The
- * file's object is reusable if the declarations that it really uses are the same; {@link TranslationUnit} decides that.
- *
- * <p>Even unused code can give a new error or warning. So a few files are still compiled, as <em>checks</em>. Each
- * declaration has a <em>fingerprint</em>, a hash of the declaration and of what it depends on. For each new
- * fingerprint, one file that has it becomes a check. If a check fails, no object is reused.
- *
- * <p>The exception {@link MustCompile} means that an object cannot be reused, and its message says why. A {@link
- * CompileCommand} stands for one C file, and {@code Printed} is what the preprocessor has printed for a file.
+ * <ol>
+ *   <li>Most files start with the same precompiled {@link CommonHeaders}, of which there are a few variants. Each
+ *       variant is compared only once.
+ *   <li>The rest of a file is preprocessed again only if the change may alter it.
+ *   <li>The file's object is reusable if the declarations that it really uses are the same. Otherwise {@link
+ *       TranslationUnit} throws {@link MustCompile}, with the reason.
+ *   <li>Even unused code can give a new error or warning, so a few sample files are still compiled. Each declaration
+ *       has a fingerprint, a hash of the declaration and of what it depends on. For each new fingerprint, one file that
+ *       has it becomes a sample. If a sample fails, no object is reused.
+ * </ol>
  */
 final class HeaderUsers {
     /** The common headers, parsed, either before or after the change. */
-    private record Side(TranslationUnit unit, Fingerprints fingerprints) {
-        static Side of(Preprocessed code) {
-            return new Side(TranslationUnit.of(/* prefix= */ null, code), Fingerprints.of(/* prefix= */ null, code));
+    private record ParsedHeaders(TranslationUnit unit, Fingerprints fingerprints) {
+        static ParsedHeaders of(Preprocessed code) {
+            return new ParsedHeaders(TranslationUnit.of(/* prefix= */ null, code), Fingerprints.of(/* prefix= */ null, code));
         }
     }
 
@@ -48,12 +47,12 @@ final class HeaderUsers {
      * One variant of the common headers, before and after the change. It is created only if the change
      * leaves alone the declarations that every file uses.
      *
-     * @param macros the macros that differ between the sides
-     * @param newFingerprints the fingerprints that only the side after the change has
-     * @param sameNames whether both sides declare the same names in the same way
+     * @param macros the macros that differ before and after the change
+     * @param newFingerprints the fingerprints that the headers have only after the change
+     * @param declaresSameNames whether the headers declare the same names in the same way before and after
      */
-    private record Prefix(
-            Side before, Side after, ChangedMacros macros, Set<Long> newFingerprints, boolean sameNames) {}
+    private record CommonHeadersChange(
+            ParsedHeaders before, ParsedHeaders after, ChangedMacros macros, Set<Long> newFingerprints, boolean declaresSameNames) {}
 
     /**
      * A warning of the compiler, except that a macro is redefined. A redefinition is harmless here: it arises because a
@@ -70,15 +69,15 @@ final class HeaderUsers {
     private final Preprocessed.Parser parser;
 
     /** The contents of each reusable object, by its path. */
-    private final Map<String, byte[]> reusable = new TreeMap<>();
+    private final Map<String, byte[]> reusableObjects = new TreeMap<>();
     /** Why each object that is not reusable must be compiled, by its path. */
     private final Map<String, String> reasons = new TreeMap<>();
-    /** The new fingerprints that one of the {@link #checks} covers. */
+    /** The new fingerprints that one of the {@link #checkCommands} covers. */
     private final Set<Long> checkedFingerprints = new HashSet<>();
-    /** The changed headers that one of the {@link #checks} reads. */
+    /** The changed headers that one of the {@link #checkCommands} reads. */
     private final Set<String> checkedHeaders = new HashSet<>();
-    /** The compiler commands of the checks. */
-    private final List<String> checks = new ArrayList<>();
+    /** The compiler commands of the sample files, which are compiled only to show errors and warnings. */
+    private final List<String> checkCommands = new ArrayList<>();
 
     /**
      * Prepares the comparison. {@code base} must already have run, and the changed headers must be in the workspace.
@@ -98,21 +97,21 @@ final class HeaderUsers {
                     .filter(command -> Objects.equals(common, command.common()))
                     .toList();
             try {
-                compareAll(users, comparePrefix(common));
+                compareAll(users, compareCommonHeaders(common));
             } catch (MustCompile e) {
-                users.forEach(command -> reject(command, e));
+                users.forEach(command -> recordMustCompile(command, e));
             }
         }
         List<CompileCommand> withoutCommonHeaders =
                 commands.stream().filter(command -> command.common() == null).toList();
         compareAll(withoutCommonHeaders, /* prefix= */ null);
-        // Run the checks.
-        MakeOutput output = patched.make().runAll(checks, "checking the changed headers");
+        // Compile the sample files, which shows new errors and warnings in code that no object uses.
+        MakeOutput output = patched.make().runAll(checkCommands, "checking the changed headers");
         if (output.status() != 0 || WARNING.matcher(output.text()).find()) {
-            reusable.keySet().forEach(object -> reasons.put(object, "the headers give an error or a warning"));
-            reusable.clear();
+            reusableObjects.keySet().forEach(object -> reasons.put(object, "the headers give an error or a warning"));
+            reusableObjects.clear();
         }
-        return reusable;
+        return reusableObjects;
     }
 
     /** Says for each object that is not reusable why it must be compiled. */
@@ -123,7 +122,7 @@ final class HeaderUsers {
     }
 
     /** Records why a file's object must be compiled. */
-    private void reject(CompileCommand command, MustCompile cause) {
+    private void recordMustCompile(CompileCommand command, MustCompile cause) {
         reasons.put(command.object(), String.valueOf(cause.getMessage()));
     }
 
@@ -132,15 +131,15 @@ final class HeaderUsers {
      *
      * @throws MustCompile if the change affects every file that uses this variant
      */
-    private Prefix comparePrefix(CommonHeaders common) throws MustCompile {
+    private CommonHeadersChange compareCommonHeaders(CommonHeaders common) throws MustCompile {
         Printed old = base.read(common);
-        Side before = Side.of(parse(old));
-        Side after = Side.of(parseChanged(old, patched.read(common)));
+        ParsedHeaders before = ParsedHeaders.of(parse(old));
+        ParsedHeaders after = ParsedHeaders.of(parseChanged(old, patched.read(common)));
         // This call throws MustCompile if a declaration that every user needs has changed. Its result, the moved lines,
         // is computed for each object later.
         after.unit.movedSince(before.unit, headers);
         ChangedMacros macros = new ChangedMacros(base.macros(common), patched.macros(common));
-        return new Prefix(
+        return new CommonHeadersChange(
                 before,
                 after,
                 macros,
@@ -148,75 +147,75 @@ final class HeaderUsers {
                 after.fingerprints.declaresSameAs(before.fingerprints));
     }
 
-    /** Compares files that share a variant of the common headers, or that use none if {@code prefix} is null. */
-    private void compareAll(List<CompileCommand> commands, @Nullable Prefix prefix) throws IOException {
+    /** Compares files that share a variant of the common headers, or that use none if {@code commonChange} is null. */
+    private void compareAll(List<CompileCommand> commands, @Nullable CommonHeadersChange commonChange) throws IOException {
         List<CompileCommand> outdated =
-                commands.stream().filter(command -> mayDiffer(command, prefix)).toList();
+                commands.stream().filter(command -> mayOwnCodeDiffer(command, commonChange)).toList();
         patched.runOnSources(outdated);
         for (CompileCommand command : commands) {
             patched.make().progress().phase("finding the users of the changed headers");
             try {
-                compare(command, prefix, outdated.contains(command));
+                recordIfReusable(command, commonChange, outdated.contains(command));
             } catch (MustCompile e) {
-                reject(command, e);
+                recordMustCompile(command, e);
             }
         }
     }
 
     /** Whether a file's own part of the preprocessor's output may have changed. */
-    private boolean mayDiffer(CompileCommand command, @Nullable Prefix prefix) {
+    private boolean mayOwnCodeDiffer(CompileCommand command, @Nullable CommonHeadersChange commonChange) {
         try {
-            // A file without a prefix is always preprocessed again. Any other file is, if the changed macros or headers
-            // may affect its old output.
-            return prefix == null || prefix.macros.mayAffect(base.read(command).code(), headers);
+            // A file that uses no common headers is always preprocessed again. Any other file is, if the changed macros
+            // or headers may affect its old output.
+            return commonChange == null || commonChange.macros.mayAffect(base.read(command).code(), headers);
         } catch (MustCompile e) {
-            // compare() reads the same output again, and records the reason.
+            // recordIfReusable() reads the same output again, and records the reason.
             return true;
         }
     }
 
     /**
-     * Records a file's object as reusable, or throws if it is not. Also makes the file a check if it has a new
-     * fingerprint or a changed header that no earlier check covers.
+     * Records a file's object as reusable, or throws if it is not. Also makes the file a sample if it has a new
+     * fingerprint or a changed header that no earlier sample covers.
      *
-     * @param outdated whether the file was preprocessed again; otherwise its old output still holds
+     * @param wasPreprocessedAgain false if its old output still holds
      * @throws MustCompile if the change affects the object
      */
-    private void compare(CompileCommand command, @Nullable Prefix prefix, boolean outdated) throws MustCompile {
+    private void recordIfReusable(CompileCommand command, @Nullable CommonHeadersChange commonChange, boolean wasPreprocessedAgain) throws MustCompile {
         Printed old = base.read(command);
         Preprocessed oldCode = parse(old);
-        Preprocessed newCode = outdated ? parseChanged(old, patched.read(command)) : oldCode;
-        TranslationUnit before = TranslationUnit.of(prefix == null ? null : prefix.before.unit, oldCode);
-        TranslationUnit after = TranslationUnit.of(prefix == null ? null : prefix.after.unit, newCode);
+        Preprocessed newCode = wasPreprocessedAgain ? parseChanged(old, patched.read(command)) : oldCode;
+        TranslationUnit before = TranslationUnit.of(commonChange == null ? null : commonChange.before.unit, oldCode);
+        TranslationUnit after = TranslationUnit.of(commonChange == null ? null : commonChange.after.unit, newCode);
         byte[] object = Directories.bytes(patched.make().workspace().objects().resolve(command.object()));
         // movedSince() throws if a used declaration has changed. If the declarations have only moved, applyTo()
         // corrects the line numbers in the object.
         byte[] withNewLineNumbers = after.movedSince(before, headers).applyTo(object);
-        reusable.put(command.object(), withNewLineNumbers);
+        reusableObjects.put(command.object(), withNewLineNumbers);
 
-        Set<Long> fingerprints = newFingerprints(prefix, oldCode, newCode);
+        Set<Long> fingerprints = newFingerprints(commonChange, oldCode, newCode);
         // Each changed header is checked at least once. Even the same tokens can give a new warning, for example about
         // their indentation.
         boolean readsUncheckedHeader = checkedHeaders.addAll(after.filesAmong(headers));
         boolean hasUncheckedDeclaration = checkedFingerprints.addAll(fingerprints);
         if (hasUncheckedDeclaration || readsUncheckedHeader) {
-            checks.add(command.diagnosticsCommand());
+            checkCommands.add(command.diagnosticsCommand());
         }
     }
 
     /** Returns the fingerprints that a file has after the change, and did not have before. */
-    private static Set<Long> newFingerprints(@Nullable Prefix prefix, Preprocessed oldCode, Preprocessed newCode) {
-        if (prefix == null) {
+    private static Set<Long> newFingerprints(@Nullable CommonHeadersChange commonChange, Preprocessed oldCode, Preprocessed newCode) {
+        if (commonChange == null) {
             return Fingerprints.of(/* prefix= */ null, newCode).newSince(Fingerprints.of(/* prefix= */ null, oldCode));
         }
-        // newCode is the same object as oldCode if the file was not preprocessed again. If the prefix also declares the
-        // same names, the file's own fingerprints are unchanged, and only the prefix can have new ones.
-        if (prefix.sameNames && newCode == oldCode) {
-            return prefix.newFingerprints;
+        // newCode is the same object as oldCode if the file was not preprocessed again. If the common headers also
+        // declare the same names, the file's own fingerprints are unchanged, and only the headers can have new ones.
+        if (commonChange.declaresSameNames && newCode == oldCode) {
+            return commonChange.newFingerprints;
         }
-        Set<Long> added = Fingerprints.of(prefix.after.fingerprints, newCode)
-                .newSince(Fingerprints.of(prefix.before.fingerprints, oldCode));
-        added.addAll(prefix.newFingerprints);
+        Set<Long> added = Fingerprints.of(commonChange.after.fingerprints, newCode)
+                .newSince(Fingerprints.of(commonChange.before.fingerprints, oldCode));
+        added.addAll(commonChange.newFingerprints);
         return added;
     }
 

@@ -3,6 +3,9 @@ package dev.pagetwin.checker.linux.series.kbuild;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
 import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
+import dev.pagetwin.checker.linux.series.kbuild.files.Kconfig;
+import dev.pagetwin.checker.linux.series.kbuild.files.SourceFilter;
+import dev.pagetwin.checker.linux.series.kbuild.files.VersionFiles;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.io.IOException;
@@ -19,9 +22,9 @@ import java.util.regex.Pattern;
  *
  * @param release the release of Linux, such as {@code 6.12}
  * @param disk the user's tree as it is
- * @param builder a digest of the other inputs of a build, such as the compiler
+ * @param otherKeyInputs the other inputs of a build, such as the compiler
  */
-record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigRequest config, String builder) {
+record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigRequest config, String otherKeyInputs) {
     /**
      * The files that a build only compiles into the kernel, and never runs on the host. Any header, and a C file
      * elsewhere, may be part of a host program.
@@ -30,25 +33,28 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
             Pattern.compile("(mm|arch/arm64/mm|kernel|block|drivers/block|fs(?!/unicode))/.*\\.c"
                     + "|arch/arm64/(kernel|kvm)/(?!asm-offsets)[^/]*\\.c");
 
+    /** Takes the place of {@link #hostCodeDigest} for the base, whose build runs no code of the series. */
+    static final String NO_SERIES_CODE = "";
+
     /**
      * One version to build.
      *
      * @param sources its source files
      * @param config the options to request from Kconfig
-     * @param strict the C files that it changes, which are compiled exactly as kbuild asks, without the precompiled
-     *     header
+     * @param filesWithoutPch the C files that it changes, which are compiled exactly as kbuild asks, without the
+     *     precompiled header
      * @param added the bool and tristate options that it adds to Kconfig, which are switched on if possible
      * @param name a description for the user
      * @param key the cache key, which is equal for versions that give the same kernel
      */
     record Job(
-            Snapshot sources, ConfigRequest config, Set<String> strict, List<String> added, String name, String key) {}
+            Snapshot sources, ConfigRequest config, Set<String> filesWithoutPch, List<String> added, String name, String key) {}
 
     /** Returns the paths in which any version differs from the user's tree. */
-    private Set<String> paths() {
+    private Set<String> pathsInOverlays() {
         Set<String> paths = new TreeSet<>(series.base().files().keySet());
         series.patches().forEach(patch -> paths.addAll(patch.after().files().keySet()));
-        paths.removeIf(Snapshot::isUnused);
+        paths.removeIf(SourceFilter::isUnused);
         return paths;
     }
 
@@ -62,11 +68,11 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
     }
 
     /**
-     * Returns the series' <em>lineage</em>: a digest of all code that its build may run on the host. That is the base,
+     * Returns a digest of all code that the series' build may run on the host. That is the base,
      * and each changed file that is not {@link #isOnlyCompiled only compiled}. A build can tamper with any object, so
-     * two series may share objects only if they have the same lineage.
+     * two series may share objects only if they have the same digest.
      */
-    String lineage(Job base) throws IOException {
+    String hostCodeDigest(Job base) throws IOException {
         Set<String> parts = new TreeSet<>(Set.of(base.key()));
         for (Series.Patch patch : series.patches()) {
             parts.addAll(executed(patch.after()));
@@ -79,7 +85,7 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
         List<String> digests = new ArrayList<>();
         for (String path : changed(version)) {
             if (!isOnlyCompiled(path)) {
-                digests.add(Digest.of(path, Snapshot.read(tree, version, path).toString()));
+                digests.add(Digest.of(path, VersionFiles.read(tree, version, path).toString()));
             }
         }
         return digests;
@@ -93,8 +99,8 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
     /** Returns the files in which two versions differ. */
     Set<String> changed(Overlay from, Overlay version) throws IOException {
         Set<String> changed = new TreeSet<>();
-        for (String path : paths()) {
-            if (!Snapshot.read(tree, version, path).equals(Snapshot.read(tree, from, path))) {
+        for (String path : pathsInOverlays()) {
+            if (!VersionFiles.read(tree, version, path).equals(VersionFiles.read(tree, from, path))) {
                 changed.add(path);
             }
         }
@@ -104,15 +110,15 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
     /**
      * Returns the job that builds a version.
      *
-     * @param lineage the series' {@link #lineage}; empty for the base
+     * @param hostCodeDigest the series' {@link #hostCodeDigest}; {@link #NO_SERIES_CODE} for the base
      */
-    Job of(Overlay version, String lineage) throws IOException {
-        Set<String> strict = changed(version);
-        strict.removeIf(path -> !path.endsWith(".c"));
-        Set<String> paths = paths();
+    Job of(Overlay version, String hostCodeDigest) throws IOException {
+        Set<String> filesWithoutPch = changed(version);
+        filesWithoutPch.removeIf(path -> !path.endsWith(".c"));
+        Set<String> paths = pathsInOverlays();
         Kconfig kconfig = Kconfig.read(tree, version, paths);
         Kconfig baseKconfig = Kconfig.read(tree, series.base(), paths);
-        List<String> added = kconfig.addedSince(baseKconfig).stream()
+        List<String> addedOptions = kconfig.addedSince(baseKconfig).stream()
                 .filter(kconfig::isSwitch)
                 .toList();
         // The user's config may name options that only a later patch adds. These options do not exist in this version,
@@ -120,12 +126,12 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
         Set<String> addedLater = Kconfig.read(tree, series.patched(), paths).addedSince(kconfig);
         ConfigRequest request = config.without(addedLater);
         Snapshot sources = disk.with(version);
-        String key = Digest.of(sources.digest(), request.text(List.of()), lineage, builder);
-        boolean isBase = lineage.isEmpty();
+        String key = Digest.of(sources.digest(), request.text(List.of()), hostCodeDigest, otherKeyInputs);
+        boolean isBase = hostCodeDigest.equals(NO_SERIES_CODE);
         String withSeries = isBase ? "" : " with " + series.description();
         String debugOptions =
                 config.debug() == DebugOptions.NONE ? "" : ", " + config.debug().label();
         String name = "Linux " + release + " from " + tree + withSeries + ", " + config.origin() + debugOptions;
-        return new Job(sources, request, strict, added, name, key);
+        return new Job(sources, request, filesWithoutPch, addedOptions, name, key);
     }
 }

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.linux.guest.setup.DiskSpace;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
 import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
+import dev.pagetwin.checker.linux.series.kbuild.files.SourceFilter;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.io.IOException;
@@ -39,7 +40,7 @@ public final class KernelBuilder implements AutoCloseable {
     private final BuildProgress progress;
     private final long cacheLimit = BuildCache.limit(Subprocess.getenv(BuildCache.LIMIT));
     /** The builds of the series that was last asked for. */
-    private @Nullable SeriesBuilds last;
+    private @Nullable SeriesBuilds lastSeriesBuilds;
 
     /**
      * Prepares to build kernels from a tree.
@@ -64,7 +65,7 @@ public final class KernelBuilder implements AutoCloseable {
 
     /** Whether a path of a tree is a source, and not made by a build, an editor or a check. */
     public static boolean isSource(Path tree, String path) {
-        return !Snapshot.isProduct(path, other -> Files.exists(tree.resolve(other)));
+        return !SourceFilter.isProduct(path, other -> Files.exists(tree.resolve(other)));
     }
 
     /**
@@ -75,7 +76,7 @@ public final class KernelBuilder implements AutoCloseable {
      */
     public void compileChanged(Series series) {
         translatingErrors(() -> {
-            builds(series).compileChanged();
+            new EarlyCompile(series, builds(series).seriesWorkspace()).compileChanged();
             // A Task must return something. The value is not used.
             return series;
         });
@@ -110,7 +111,7 @@ public final class KernelBuilder implements AutoCloseable {
      * @throws Unsupported if the build was stopped, or failed because of the host
      */
     public List<Warning> newWarnings(Series series, Build base, Build patched) {
-        return translatingErrors(() -> builds(series).tests().newWarnings(base, patched));
+        return translatingErrors(() -> new NewWarnings(builds(series).seriesWorkspace(), cache).find(base, patched));
     }
 
     /**
@@ -121,16 +122,19 @@ public final class KernelBuilder implements AutoCloseable {
      * @throws Unsupported if the build was stopped, or failed because of the host
      */
     public List<MiddlePatch> middlePatches(Series series, Build base, Build patched) {
-        return translatingErrors(() -> builds(series).tests().middlePatches(base, patched));
+        return translatingErrors(() -> {
+            SeriesWorkspace workspace = builds(series).seriesWorkspace();
+            return new CompileTests(workspace, workspace.jobs(), cache).middlePatches(base, patched);
+        });
     }
 
     /** Returns the builds of a series. The tree is read once for each series. */
     private SeriesBuilds builds(Series series) throws IOException {
-        SeriesBuilds builds = last;
+        SeriesBuilds builds = lastSeriesBuilds;
         if (builds == null || !builds.series().equals(series)) {
             builds = new SeriesBuilds(tree, series, config, cache, tools, progress);
         }
-        last = builds;
+        lastSeriesBuilds = builds;
         return builds;
     }
 

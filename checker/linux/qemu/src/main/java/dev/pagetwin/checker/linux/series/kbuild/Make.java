@@ -1,16 +1,11 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
-import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Resource;
-import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
-import dev.pagetwin.checker.linux.guest.vm.Layout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -18,7 +13,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Runs the tree's own kbuild in a sandbox, in which it can write only the workspace's objects. {@link SeriesBuilds}
+ * Runs the tree's own kbuild in a sandbox, in which it can write only the workspace's objects. {@link KernelCompiler}
  * decides what to run.
  *
  * <p>Two scripts, which are resources of this package, make builds faster. Environment variables named
@@ -32,13 +27,12 @@ import java.util.stream.Collectors;
  *       stay the same, a few sub-makes can be replayed instead of a <em>whole make</em>, which reads all Makefiles.
  * </ul>
  *
- * <p>This class composes the commands and judges their results. {@link BuildRunner} runs them. In the resulting {@link
- * MakeOutput}, {@code started()} lists the files that make began to compile, and {@code endedWith(status)} lists the
- * files for which the compiler exited with that status. A {@code phase} is the text that the progress report shows.
+ * <p>This class composes the commands and judges their results, and {@link BuildRunner} runs them. A {@code phase} is
+ * the text that the progress report shows.
  *
- * @param strict the C files that are compiled exactly as kbuild asks, without the precompiled header
+ * @param filesWithoutPch the C files that are compiled exactly as kbuild asks, without the precompiled header
  */
-record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgress progress) {
+record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, BuildProgress progress) {
     static final String IMAGE = "arch/arm64/boot/Image";
 
     /**
@@ -91,11 +85,11 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
      * of date, this also links the kernel.
      */
     MakeOutput compileOnly(Set<String> sources) throws IOException {
-        return wholeMake(List.of(onlyVariable(sources)), "compiling the changed files");
+        return wholeMake(List.of(skipAllFilesExcept(sources)), "compiling the changed files");
     }
 
     /** Returns the environment variable that makes {@code cached-headers} skip all other files. */
-    private static String onlyVariable(Set<String> sources) {
+    private static String skipAllFilesExcept(Set<String> sources) {
         return "PAGETWIN_ONLY=" + String.join(" ", sources);
     }
 
@@ -115,16 +109,16 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     }
 
     /**
-     * Checks the syntax of the {@link #strict} files, as far as the config includes them. Returns how many were
-     * checked.
+     * Checks the syntax of the {@link #filesWithoutPch} files, as far as the config includes them. Returns how many
+     * were checked.
      *
-     * @param sameRules whether the Makefiles and the config are unchanged since the last make
+     * @param hasSameBuildRules whether the Makefiles and the config are unchanged since the last make
      * @param phase the text for the progress report
      */
-    int checkSyntax(boolean sameRules, String phase) throws IOException {
-        List<String> environment = List.of(onlyVariable(strict), "PAGETWIN_SYNTAX=1");
+    int checkSyntax(boolean hasSameBuildRules, String phase) throws IOException {
+        List<String> environment = List.of(skipAllFilesExcept(filesWithoutPch), "PAGETWIN_SYNTAX=1");
         // Try the quick way first: replay the recorded sub-makes. That is possible only if the rules are the same.
-        MakeOutput replayed = sameRules ? runner().run(environment, replayCommand("--visit", strict), phase) : null;
+        MakeOutput replayed = hasSameBuildRules ? runner().run(environment, replayCommand("--visit", filesWithoutPch), phase) : null;
         // Replayed sub-makes generate no headers, which can cause a false error. So after an error, a whole make
         // decides.
         MakeOutput output = replayed == null || replayed.hasError() ? wholeMake(environment, phase) : replayed;
@@ -146,14 +140,14 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     }
 
     /**
-     * Builds the Image, and returns the number of files compiled. A first pass compiles only {@code first}, so that an
-     * error there shows within seconds. That pass also lists the outdated files for the time estimate.
+     * Builds the Image, and returns the number of files compiled. A first pass compiles only {@code compiledFirst}, so
+     * that an error there shows within seconds. That pass also lists the outdated files for the time estimate.
      *
      * @throws CompileError if the sources give no kernel
      * @throws Unsupported if the build was interrupted, or failed because of the host
      */
-    int image(Set<String> first) throws IOException {
-        MakeOutput output = compileOnly(first);
+    int image(Set<String> compiledFirst) throws IOException {
+        MakeOutput output = compileOnly(compiledFirst);
         List<String> skipped = output.endedWith(MakeOutput.SKIPPED);
         // make reports a skipped file as started too.
         int compiled = output.started().size() - skipped.size();
@@ -183,9 +177,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     /** Runs {@code make Image}, with a time estimate for the {@code outdated} objects. */
     private MakeOutput makeImage(List<String> outdated) throws IOException {
         Consumer<List<String>> updateEstimate = progress.compiling(workspace.source(), outdated);
-        // While make runs, the lambda is called with its output so far.
         return requireNoError(
-                runner().run(NO_ENVIRONMENT, makeCommand("Image"), soFar -> updateEstimate.accept(soFar.started())));
+                runner().run(NO_ENVIRONMENT, makeCommand("Image"), outputSoFar -> updateEstimate.accept(outputSoFar.started())));
     }
 
     /** Throws a {@link CompileError} unless make has succeeded and has left both the Image and vmlinux. */
@@ -228,65 +221,17 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         List<String> withoutSuffix =
                 files.stream().map(file -> file.replaceFirst("\\.c$", "")).toList();
         Consumer<List<String>> updateEstimate = progress.compiling(workspace.source(), withoutSuffix);
-        MakeOutput output = runner().run(NO_ENVIRONMENT, program, soFar -> updateEstimate.accept(soFar.started()));
+        MakeOutput output = runner().run(NO_ENVIRONMENT, program, outputSoFar -> updateEstimate.accept(outputSoFar.started()));
         if (output.status() != 0) {
             throw new Unsupported("--gdb: cannot add debug information; see " + runner().saveLog(output));
         }
     }
 
-    /**
-     * Runs the script {@code layout} on the kernel that was just built, and returns the text of its {@link Layout},
-     * which tells the QEMU plugin how to read the kernel's data structures.
-     *
-     * @throws Unsupported if the script was interrupted, since its output would lack values
-     */
-    String layout() throws IOException {
-        // Note that a program is writing to the workspace, so that a later run can clean up if this one is killed.
-        BuildRecovery recovery = new BuildRecovery(workspace);
-        recovery.beginWriting();
-        // The script caches its work at this path. The path is among the recorded sub-makes, so the next whole make
-        // deletes it too.
-        Path scriptCache =
-                Files.createDirectories(workspace.recordedSteps()).resolve("layout-" + Digest.of(layoutRecipe()));
-        // The prefix makes the script hold the writer lock, so that a later build can wait for it if pagetwin is
-        // killed. After it comes "bash -c SCRIPT NAME ARGUMENTS".
-        List<String> command = new ArrayList<>(workspace.writerLock().commandPrefix());
-        command.addAll(List.of(
-                "bash",
-                "-c",
-                resource("layout"),
-                "layout",
-                resource("layout.c"),
-                workspace.source().toString(),
-                scriptCache.toString()));
-        Sandbox sandbox = tools.sandbox()
-                .reading(
-                        workspace.source(),
-                        workspace.objects(),
-                        compilerWrapper(),
-                        workspace.writerLock().file())
-                .writing(workspace.recordedSteps());
-        Subprocess.Result result = new Subprocess(sandbox.wrap(command))
-                .in(workspace.objects())
-                .run(workspace.directory(), Duration.ofMinutes(10));
-        // Let the runner judge how the script has ended, and conclude the writing that beginWriting() has noted.
-        runner().finish(new MakeOutput(result.err(), result.code()), recovery);
-        return result.out();
+    BuildRunner runner() {
+        return new BuildRunner(workspace, tools, filesWithoutPch, progress);
     }
 
-    /**
-     * Returns the script and the C source that {@link #layout} runs. They are part of a kernel's cache key, but unlike
-     * the {@link #recipe} they do not affect the objects.
-     */
-    static String layoutRecipe() {
-        return resource("layout") + resource("layout.c");
-    }
-
-    private BuildRunner runner() {
-        return new BuildRunner(workspace, tools, strict, progress);
-    }
-
-    private Path compilerWrapper() {
+    Path compilerWrapper() {
         return workspace.directory().resolve("cached-headers");
     }
 

@@ -53,40 +53,40 @@ record Preprocessor(Make make, Path directory, String version) {
 
     /** Preprocesses the common headers of these objects. */
     void runOnCommonHeaders(List<CompileCommand> commands) throws IOException {
-        List<String> jobs = new ArrayList<>();
+        List<String> shellCommands = new ArrayList<>();
         for (CommonHeaders common : variants(commands)) {
             String command = common.compiler() + " " + common.includes() + " -x c /dev/null";
-            addJob(jobs, command, key(common));
-            addJob(jobs, command + " -dM", key(common) + ".macros");
+            addUnlessCached(shellCommands, command, key(common));
+            addUnlessCached(shellCommands, command + " -dM", key(common) + ".macros");
         }
-        run(jobs, "reading the common headers");
+        runAndCacheOutputs(shellCommands, "reading the common headers");
     }
 
     /** Preprocesses the sources of these objects, after {@link #runOnCommonHeaders}. */
     void runOnSources(List<CompileCommand> commands) throws IOException {
-        List<CompileCommand> missing = commands.stream()
-                .filter(command -> !Files.exists(output(command.key())))
+        List<CompileCommand> uncached = commands.stream()
+                .filter(command -> !Files.exists(cachedOutput(command.key())))
                 .toList();
         // First turn the macros of each variant into a precompiled header, which gcc loads quickly.
         List<String> precompile = new ArrayList<>();
-        for (CommonHeaders common : variants(missing)) {
-            Path macros = output(key(common) + ".macros");
+        for (CommonHeaders common : variants(uncached)) {
+            Path macros = cachedOutput(key(common) + ".macros");
             if (Files.exists(macros)) {
-                Files.copy(macros, unfinished().resolve(macroHeader(common)));
+                Files.copy(macros, createUnfinishedDirectory().resolve(macroHeader(common)));
                 precompile.add(common.compiler() + OPTIONS + " -w " + UNFINISHED + macroHeader(common));
             }
         }
         make.runAll(precompile, "reading the common headers");
-        List<String> jobs = new ArrayList<>();
-        for (CompileCommand command : missing) {
+        List<String> shellCommands = new ArrayList<>();
+        for (CompileCommand command : uncached) {
             CommonHeaders common = command.common();
             // -dU makes gcc print the macros that the file uses, for ChangedMacros.
-            String start = common == null
+            String compilerWithMacros = common == null
                     ? ""
                     : common.compiler() + " -dU -fpch-preprocess -include " + UNFINISHED + macroHeader(common) + " ";
-            addJob(jobs, start + command.arguments(), command.key());
+            addUnlessCached(shellCommands, compilerWithMacros + command.arguments(), command.key());
         }
-        run(jobs, "finding the users of the changed headers");
+        runAndCacheOutputs(shellCommands, "finding the users of the changed headers");
     }
 
     /**
@@ -98,12 +98,12 @@ record Preprocessor(Make make, Path directory, String version) {
     }
 
     /** Adds the shell command that preprocesses one file, unless its output is cached. A failure leaves no output. */
-    private void addJob(List<String> jobs, String command, String key) {
-        if (!Files.exists(output(key))) {
+    private void addUnlessCached(List<String> shellCommands, String command, String key) {
+        if (!Files.exists(cachedOutput(key))) {
             String stem = UNFINISHED + key;
             String outputs = " -E -o " + stem + ".i 2>" + stem + ".err";
             String onFailure = " || { rm -f " + stem + ".i; cat " + stem + ".err; false; }";
-            jobs.add(command + OPTIONS + outputs + onFailure);
+            shellCommands.add(command + OPTIONS + outputs + onFailure);
         }
     }
 
@@ -111,25 +111,25 @@ record Preprocessor(Make make, Path directory, String version) {
      * Runs shell commands in parallel, and moves their outputs into the cache. The {@code .err} files are moved first,
      * so that even after an interruption each cached {@code .i} file has its {@code .err} file.
      */
-    private void run(List<String> jobs, String phase) throws IOException {
-        Path unfinished = unfinished();
-        make.runAll(jobs, phase);
+    private void runAndCacheOutputs(List<String> shellCommands, String phase) throws IOException {
+        Path unfinishedDirectory = createUnfinishedDirectory();
+        make.runAll(shellCommands, phase);
         Files.createDirectories(directory);
         for (String suffix : List.of(".err", ".i")) {
-            for (Path file : Directories.files(unfinished)) {
+            for (Path file : Directories.files(unfinishedDirectory)) {
                 if (file.toString().endsWith(suffix)) {
                     Files.move(file, directory.resolve(Directories.name(file)), StandardCopyOption.ATOMIC_MOVE);
                 }
             }
         }
-        Directories.delete(unfinished);
+        Directories.delete(unfinishedDirectory);
     }
 
-    private Path unfinished() throws IOException {
+    private Path createUnfinishedDirectory() throws IOException {
         return Files.createDirectories(make.workspace().objects().resolve(UNFINISHED));
     }
 
-    private Path output(String key) {
+    private Path cachedOutput(String key) {
         return directory.resolve(key + ".i");
     }
 
@@ -164,12 +164,12 @@ record Preprocessor(Make make, Path directory, String version) {
 
     private Printed read(String key) throws MustCompile {
         // A crash of the host can leave an empty file.
-        if (output(key).toFile().length() == 0) {
+        if (cachedOutput(key).toFile().length() == 0) {
             throw new MustCompile("the preprocessor fails");
         }
         Matcher warnings = WARNING.matcher(Directories.text(directory.resolve(key + ".err")));
         return new Printed(
-                Directories.text(output(key)),
+                Directories.text(cachedOutput(key)),
                 warnings.results().map(warning -> warning.group()).toList());
     }
 }

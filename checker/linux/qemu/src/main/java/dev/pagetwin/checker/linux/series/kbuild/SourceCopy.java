@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.series.kbuild.ObjectSet.State;
+import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet;
+import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet.State;
+import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,21 +41,27 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
      */
     private static final long LONG_AGO = 1_000_000_000_000_000L;
 
+    /** In a stamp, follows the digest of a file that is compiled without the precompiled header. */
+    private static final String WITHOUT_PCH_MARK = "+";
+
+    /** In a stamp, follows the digest of any other file. */
+    private static final String WITH_PCH_MARK = " ";
+
     /**
      * Makes the copy equal to a version. A file that has changed since the active set's last make gets the current
      * time, so that make rebuilds it. Any other file gets back the modification time that it had in that make.
      *
-     * @param strict the C files that get no precompiled header; a file counts as edited if it was added to or removed
-     * from this set since the last make
+     * @param filesWithoutPch the C files that get no precompiled header; a file counts as edited if it was added to or
+     * removed from this set since the last make
      * @return the paths that differ from what the active set last saw
      * @throws BadInput if a path leaves the tree, or names both a file and a directory
      */
-    Set<String> sync(Snapshot snapshot, Set<String> strict) throws IOException {
+    Set<String> sync(Snapshot snapshot, Set<String> filesWithoutPch) throws IOException {
         ObjectSet set = workspace.active();
         Map<String, String> oldStamps = StateFiles.readMap(set.file(State.MANIFEST));
-        // The set's last build is no longer valid. The time of this write serves as the present time, because the file
-        // system's clock lags behind the JVM's.
-        set.set(State.BUILT, "");
+        // This writes the file BUILT, whose time then serves as the present time. The JVM's clock would not do, because
+        // the file system's clock lags behind it.
+        set.markBuildIncomplete();
         boolean isNewSet = oldStamps.isEmpty();
         long now = isNewSet
                 ? LONG_AGO
@@ -61,7 +69,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         Map<String, String> stamps = new HashMap<>(2 * oldStamps.size());
         Set<String> edited = new TreeSet<>();
         snapshot.files().forEach((path, digest) -> {
-            String stampPrefix = digest + (strict.contains(path) ? "+" : " ");
+            String stampPrefix = digest + (filesWithoutPch.contains(path) ? WITHOUT_PCH_MARK : WITH_PCH_MARK);
             String stamp = oldStamps.remove(path);
             if (stamp == null || !stamp.startsWith(stampPrefix)) {
                 edited.add(path);
@@ -72,7 +80,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         // The paths that are left over were deleted.
         edited.addAll(oldStamps.keySet());
         StateFiles.writeMap(set.file(State.MANIFEST), stamps);
-        rewrite(snapshot, stamps);
+        updateCopy(snapshot, stamps);
         return edited;
     }
 
@@ -91,12 +99,12 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
     }
 
     /** Writes and deletes files until the copy matches these stamps. */
-    private void rewrite(Snapshot snapshot, Map<String, String> stamps) throws IOException {
+    private void updateCopy(Snapshot snapshot, Map<String, String> stamps) throws IOException {
         TreeSet<String> outdated = outdatedPaths(snapshot, stamps);
         // Mark these files as unknown first, so that the next run does not trust them after an interruption. Appending
         // is enough, since the last entry for a path counts.
         String unknown = outdated.stream().map(path -> path + "\0unknown\0").collect(Collectors.joining());
-        StateFiles.write(manifest(), StateFiles.read(manifest()) + unknown);
+        StateFiles.write(manifestOfCopy(), StateFiles.read(manifestOfCopy()) + unknown);
         Files.createDirectories(workspace.source());
         // In descending order, the files in a directory come before the directory's own path.
         for (String path : outdated.descendingSet()) {
@@ -105,17 +113,17 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
             }
         }
         copyFiles(outdated, snapshot, stamps);
-        StateFiles.write(manifest(), workspace.active().get(State.MANIFEST));
+        StateFiles.write(manifestOfCopy(), workspace.active().get(State.MANIFEST));
     }
 
     /** The manifest of the files that are on disk now. */
-    private Path manifest() {
+    private Path manifestOfCopy() {
         return workspace.directory().resolve("manifest");
     }
 
     /** Returns the paths that must be written or deleted. */
     private TreeSet<String> outdatedPaths(Snapshot snapshot, Map<String, String> stamps) throws IOException {
-        Map<String, String> onDisk = StateFiles.readMap(manifest());
+        Map<String, String> onDisk = StateFiles.readMap(manifestOfCopy());
         TreeSet<String> outdated = new TreeSet<>();
         for (Map.Entry<String, String> file : stamps.entrySet()) {
             if (!file.getValue().equals(onDisk.remove(file.getKey()))) {

@@ -3,7 +3,9 @@ package dev.pagetwin.checker.linux.series.kbuild;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Subprocess;
-import dev.pagetwin.checker.linux.series.kbuild.ObjectSet.State;
+import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet;
+import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet.State;
+import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,9 +38,6 @@ import java.util.Set;
  *       objects that the change cannot affect as up to date.
  *   <li>{@code scratch}, for work whose objects are thrown away.
  * </ul>
- *
- * <p>Each set also has some small text files, named by {@link State}, which {@code get} and {@code set} read and write.
- * A <em>request</em> is the text of the options that Kconfig is asked for, one on each line.
  */
 record Workspace(BuildCache cache, Path directory) {
 
@@ -100,10 +99,10 @@ record Workspace(BuildCache cache, Path directory) {
      * Returns the set of a base with one config.
      *
      * @param toolsDigest a digest of the tools that build it
-     * @param request the input of Kconfig
+     * @param requestedConfig the options that are requested from Kconfig, one on each line
      */
-    ObjectSet base(String toolsDigest, String request) {
-        return namedSet("base-" + toolsDigest + "-" + Digest.of(request));
+    ObjectSet base(String toolsDigest, String requestedConfig) {
+        return namedSet("base-" + toolsDigest + "-" + Digest.of(requestedConfig));
     }
 
     /** The set that {@link HeaderObjects} makes. */
@@ -117,14 +116,14 @@ record Workspace(BuildCache cache, Path directory) {
     }
 
     /** Switches to the objects of a base. A new config starts from a copy of the most similar config's objects. */
-    void useBase(String toolsDigest, String request) throws IOException {
+    void useBase(String toolsDigest, String requestedConfig) throws IOException {
         deactivate();
-        // The base's objects may change now. Clearing the series' lineage makes useSeries() take a new copy.
+        // The base's objects may change now. Clearing the series' host code digest makes useSeries() take a new copy.
         namedSet("series").set(State.LINEAGE, "");
-        ObjectSet wanted = base(toolsDigest, request);
+        ObjectSet wanted = base(toolsDigest, requestedConfig);
         if (!Files.exists(wanted.directory())) {
             List<ObjectSet> existing = baseSetsNewestFirst();
-            Optional<ObjectSet> similar = mostSimilar(existing, toolsDigest, request);
+            Optional<ObjectSet> similar = mostSimilar(existing, toolsDigest, requestedConfig);
             // If there is no similar set, the source of the copy does not exist, and the new set starts empty.
             copy(similar.orElse(wanted), wanted);
             // Delete the oldest sets, so that with the new one there are at most MAX_CONFIGS.
@@ -132,7 +131,7 @@ record Workspace(BuildCache cache, Path directory) {
                 cache.discard(existing.get(i).directory());
             }
         }
-        wanted.set(State.REQUEST, request);
+        wanted.set(State.REQUEST, requestedConfig);
         activate(wanted);
     }
 
@@ -146,14 +145,14 @@ record Workspace(BuildCache cache, Path directory) {
 
     /**
      * Among the sets that the same tools have built, returns the set whose requested config is closest to {@code
-     * request}.
+     * requestedConfig}.
      */
-    private static Optional<ObjectSet> mostSimilar(List<ObjectSet> sets, String toolsDigest, String request)
+    private static Optional<ObjectSet> mostSimilar(List<ObjectSet> sets, String toolsDigest, String requestedConfig)
             throws IOException {
         Optional<ObjectSet> nearest = Optional.empty();
         long leastDistance = Long.MAX_VALUE;
         for (ObjectSet set : sets) {
-            long distance = distance(request, set.get(State.REQUEST));
+            long distance = countUnsharedLines(requestedConfig, set.get(State.REQUEST));
             // A set's name contains the digest of the tools that built it.
             if (Directories.name(set.directory()).contains(toolsDigest) && distance < leastDistance) {
                 nearest = Optional.of(set);
@@ -164,7 +163,7 @@ record Workspace(BuildCache cache, Path directory) {
     }
 
     /** Returns the number of lines that only one of two texts has. Neither text may repeat a line. */
-    private static long distance(String first, String second) {
+    private static long countUnsharedLines(String first, String second) {
         long total = (first + second).lines().count();
         long distinct = (first + second).lines().distinct().count();
         // A line that both texts have counts twice in the total, and once among the distinct lines.
@@ -174,34 +173,33 @@ record Workspace(BuildCache cache, Path directory) {
 
     /**
      * Switches to the objects of a series. The previous series' objects are reused if that is safe and saves work. It
-     * is safe if both series run the same code on the host, that is, have the same lineage. It saves work if both
-     * change some of the same files. Otherwise the series starts from a new copy of {@code base}.
+     * is safe if both series run the same code on the host, that is, have the same {@code hostCodeDigest}. It saves
+     * work if both change some of the same files. Otherwise the series starts from a new copy of {@code base}.
      *
-     * @param lineage a digest of the code that the series' build may run; see {@link Jobs#lineage}
+     * @param hostCodeDigest a digest of the code that the series' build may run; see {@link Jobs#hostCodeDigest}
      * @param changed the files in which the series differs from the base
      */
-    void useSeries(ObjectSet base, String lineage, Set<String> changed) throws IOException {
+    void useSeries(ObjectSet base, String hostCodeDigest, Set<String> changed) throws IOException {
         deactivate();
         ObjectSet series = namedSet("series");
         List<String> changedBefore = series.get(State.CHANGED).lines().toList();
-        // A kernel must not depend on which series was built before it. That could happen if the base has REUSED
-        // objects, which were kept although a header changed. Suppose that the previous series changed a file, and this
-        // series does not. In the previous series' objects, make would compile that file again, while a new copy might
-        // keep its REUSED object. So a new copy is taken in that case.
+        // A kernel must not depend on which series was built before it. Suppose that the base set has reused a.o
+        // although a header changed, and that the previous series changed a.c while this series does not. In the
+        // previous series' objects make would compile a.c again, whereas a new copy would keep the reused a.o.
         boolean dependsOnHistory = !base.get(State.REUSED).isEmpty() && !changed.containsAll(changedBefore);
-        boolean sameLineage = series.get(State.LINEAGE).equals(lineage);
+        boolean runsSameHostCode = series.get(State.LINEAGE).equals(hostCodeDigest);
         boolean sharesFiles = changedBefore.stream().anyMatch(changed::contains);
-        if (!sameLineage || !sharesFiles || dependsOnHistory) {
+        if (!runsSameHostCode || !sharesFiles || dependsOnHistory) {
             copy(base, series);
-            series.set(State.LINEAGE, lineage);
+            series.set(State.LINEAGE, hostCodeDigest);
         }
         series.set(State.CHANGED, String.join("\n", changed));
         activate(series);
     }
 
     /** Switches to a throwaway copy of a set of objects. No cached kernel is ever linked from this copy. */
-    void useScratch(ObjectSet base) throws IOException {
-        useCopy(base, namedSet("scratch"));
+    void useScratch(ObjectSet original) throws IOException {
+        useCopy(original, namedSet("scratch"));
     }
 
     /** Replaces a set by a copy of another, and switches to it. */
@@ -240,7 +238,7 @@ record Workspace(BuildCache cache, Path directory) {
         cache.discard(to.directory());
         if (Files.exists(from.directory())) {
             // Copy to a temporary directory, keeping the times that make relies on, and then rename it.
-            shell("rm -rf copy; cp -aT --reflink=auto " + from.directory() + " copy; mv -T copy " + to.directory());
+            runShell("rm -rf copy; cp -aT --reflink=auto " + from.directory() + " copy; mv -T copy " + to.directory());
         }
     }
 
@@ -250,12 +248,12 @@ record Workspace(BuildCache cache, Path directory) {
      */
     void sanitize() throws IOException {
         // In both output directories: make all files accessible, clear setuid and setgid, and delete special files.
-        shell("for d in objects precompiled; do"
+        runShell("for d in objects precompiled; do"
                 + " if [ -d $d ]; then chmod -R u+rwX,ug-s $d; find $d ! -type d ! -type f -delete; fi; done");
     }
 
     /** Runs a shell script in the workspace, under the {@link WriterLock}. */
-    private void shell(String script) throws IOException {
+    private void runShell(String script) throws IOException {
         List<String> command = new ArrayList<>(writerLock().commandPrefix());
         command.addAll(List.of("sh", "-ec", script));
         new Subprocess(command)

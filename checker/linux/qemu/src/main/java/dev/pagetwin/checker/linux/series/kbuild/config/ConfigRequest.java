@@ -38,10 +38,10 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
     /**
      * The options that a full config gets besides the required ones: their dependencies, /proc files and swap devices.
      */
-    private static final List<String> BASICS = options(
+    private static final List<String> ADDED_TO_FULL_CONFIG = withConfigPrefix(
             "ARM64_PAN MULTIUSER SYSCTL PROC_SYSCTL PROC_PAGE_MONITOR ZSMALLOC ZRAM CRYPTO CRYPTO_LZO BLK_DEV_RAM BLK_DEV_LOOP");
 
-    private static List<String> options(String names) {
+    private static List<String> withConfigPrefix(String names) {
         return Stream.of(names.split(" ")).map(name -> "CONFIG_" + name).toList();
     }
 
@@ -85,9 +85,9 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
             number++;
             if (SET.matcher(line).matches()) {
                 String[] sides = line.split("=", 2);
-                append(values, sides[0], sides[1]);
+                putLast(values, sides[0], sides[1]);
             } else if (UNSET.matcher(line).matches()) {
-                append(values, line.split(" ")[1], "n");
+                putLast(values, line.split(" ")[1], "n");
             } else if (isMalformed(line)) {
                 throw new BadInput(origin + ":" + number + ": found '" + Output.oneLine(line)
                         + "', expected CONFIG_NAME=VALUE or '# CONFIG_NAME is not set'");
@@ -103,16 +103,16 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
     }
 
     /** Sets an option and moves it to the end of the map. */
-    private static void append(Map<String, String> values, String option, String value) {
+    private static void putLast(Map<String, String> values, String option, String value) {
         values.remove(option);
         values.put(option, value);
     }
 
     /** Returns a copy without these of the user's options. */
     public ConfigRequest without(Set<String> options) {
-        Map<String, String> rest = new LinkedHashMap<>(user);
-        options.forEach(rest::remove);
-        return new ConfigRequest(origin, rest, full, debug);
+        Map<String, String> remaining = new LinkedHashMap<>(user);
+        options.forEach(remaining::remove);
+        return new ConfigRequest(origin, remaining, full, debug);
     }
 
     /** Whether the user's fragment decides this option. */
@@ -131,7 +131,7 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
     public String text(Collection<String> extra) {
         Map<String, String> defaults = parse("default config", KernelConfig.enough());
         Map<String, String> values = full ? adaptFull(defaults) : addFragment(defaults);
-        Stream.of(extra, required()).flatMap(Collection::stream).forEach(option -> append(values, option, "y"));
+        Stream.of(extra, required()).flatMap(Collection::stream).forEach(option -> putLast(values, option, "y"));
         StringBuilder text = new StringBuilder();
         values.forEach((option, value) ->
                 text.append(value.equals("n") ? "# " + option + " is not set\n" : option + "=" + value + "\n"));
@@ -147,7 +147,7 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
             values.remove("CONFIG_ARM64_VA_BITS_39");
             values.put("CONFIG_ARM64_VA_BITS_48", "y");
         }
-        user.forEach((option, value) -> append(values, option, value));
+        user.forEach((option, value) -> putLast(values, option, value));
         return values;
     }
 
@@ -157,11 +157,11 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
     private Map<String, String> adaptFull(Map<String, String> defaults) {
         Map<String, String> values = new LinkedHashMap<>(user);
         values.replaceAll((option, value) -> value.equals("m") && defaults.containsKey(option) ? "y" : value);
-        BASICS.forEach(option -> values.put(option, "y"));
+        ADDED_TO_FULL_CONFIG.forEach(option -> values.put(option, "y"));
         // pagetwin passes its own flags for debug information.
         values.keySet().removeIf(option -> option.startsWith("CONFIG_DEBUG_INFO"));
         // These options name files that exist only on the machine where the config was made.
-        options("SYSTEM_TRUSTED_KEYS SYSTEM_REVOCATION_KEYS MODULE_SIG_KEY INITRAMFS_SOURCE")
+        withConfigPrefix("SYSTEM_TRUSTED_KEYS SYSTEM_REVOCATION_KEYS MODULE_SIG_KEY INITRAMFS_SOURCE")
                 .forEach(values::remove);
         return values;
     }

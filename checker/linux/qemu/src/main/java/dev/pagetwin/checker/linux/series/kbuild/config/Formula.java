@@ -29,19 +29,19 @@ public sealed interface Formula {
     /**
      * Parses the tokens of a condition. Negations are pushed down to the literals.
      *
-     * @param value true to get the formula of the condition itself, false to get the formula of its negation
+     * @param expectedValue true to get the formula of the condition itself, false to get the formula of its negation
      */
-    static Formula parse(List<String> words, boolean value) {
+    static Formula parse(List<String> words, boolean expectedValue) {
         if (indexOutsideParentheses(words, "?") >= 0) {
             return new Opaque(Truth.UNKNOWN);
         }
         for (String operator : List.of("||", "&&")) {
-            int at = indexOutsideParentheses(words, operator);
-            if (at >= 0) {
+            int operatorIndex = indexOutsideParentheses(words, operator);
+            if (operatorIndex >= 0) {
                 List<Formula> sides =
-                        List.of(parse(words.subList(0, at), value), parse(words.subList(at + 1, words.size()), value));
+                        List.of(parse(words.subList(0, operatorIndex), expectedValue), parse(words.subList(operatorIndex + 1, words.size()), expectedValue));
                 // De Morgan's laws: negating "a || b" gives "!a && !b", and negating "a && b" gives "!a || !b".
-                boolean needsBoth = operator.equals("&&") == value;
+                boolean needsBoth = operator.equals("&&") == expectedValue;
                 return needsBoth ? new All(sides) : new Any(sides);
             }
         }
@@ -49,15 +49,15 @@ public sealed interface Formula {
         // Apart from "!", these words leave the value of their operand as it is.
         if (first.matches("!|if|defined|IS_(ENABLED|BUILTIN|REACHABLE)")) {
             boolean negates = first.equals("!");
-            return parse(words.subList(1, words.size()), negates ? !value : value);
+            return parse(words.subList(1, words.size()), negates ? !expectedValue : expectedValue);
         }
-        if (first.equals("(") && closing(words, 0) == words.size() - 1) {
-            return parse(words.subList(1, words.size() - 1), value);
+        if (first.equals("(") && indexOfClosing(words, 0) == words.size() - 1) {
+            return parse(words.subList(1, words.size() - 1), expectedValue);
         }
         if (words.size() == 1 && first.matches("[01]")) {
-            return new Opaque(Truth.of(first.equals("1") == value));
+            return new Opaque(Truth.of(first.equals("1") == expectedValue));
         }
-        return words.size() == 1 && Token.isName(first) ? new Literal(first, value) : new Opaque(Truth.UNKNOWN);
+        return words.size() == 1 && Token.isName(first) ? new Literal(first, expectedValue) : new Opaque(Truth.UNKNOWN);
     }
 
     /** Evaluates this formula under a config with these options on. A macro that is no option is unknown. */
@@ -80,7 +80,7 @@ public sealed interface Formula {
     }
 
     private static int indexOutsideParentheses(List<String> words, String operator) {
-        for (int i = 0; i < words.size(); i = closing(words, i) + 1) {
+        for (int i = 0; i < words.size(); i = indexOfClosing(words, i) + 1) {
             if (words.get(i).equals(operator)) {
                 return i;
             }
@@ -88,8 +88,11 @@ public sealed interface Formula {
         return -1;
     }
 
-    /** Returns the index of the parenthesis that closes the one at {@code start}; for any other word, {@code start}. */
-    private static int closing(List<String> words, int start) {
+    /**
+     * Returns the index of the parenthesis that closes the one at {@code start}; for any other word, {@code
+     * start}.
+     */
+    private static int indexOfClosing(List<String> words, int start) {
         int depth = 0;
         for (int i = start; i < words.size(); i++) {
             if (words.get(i).equals("(")) {
@@ -108,29 +111,29 @@ public sealed interface Formula {
      * Returns the config options that would have to be switched on to make this formula true. For a disjunction, the
      * part that needs the fewest options is chosen. Unknown tests are assumed to hold.
      *
-     * @param on tells which options are on now
+     * @param isOn tells which options are on now
      * @return an empty set if no option is missing; an empty optional if switching options on cannot help, as for
      *     {@code !CONFIG_A} while CONFIG_A is on
      */
-    default Optional<Set<String>> lacks(Predicate<String> on) {
+    default Optional<Set<String>> lacks(Predicate<String> isOn) {
         if (this instanceof Opaque) {
             return Optional.of(Set.of());
         }
         if (this instanceof Literal literal) {
-            if (on.test(literal.name)) {
+            if (isOn.test(literal.name)) {
                 return literal.on ? Optional.of(Set.of()) : Optional.empty();
             }
-            boolean lacking = literal.on && literal.name.startsWith("CONFIG_");
-            return Optional.of(lacking ? Set.of(literal.name) : Set.<String>of());
+            boolean isMissingOption = literal.on && literal.name.startsWith("CONFIG_");
+            return Optional.of(isMissingOption ? Set.of(literal.name) : Set.<String>of());
         }
         if (this instanceof Any disjunction) {
             return disjunction.parts.stream()
-                    .flatMap(part -> part.lacks(on).stream())
+                    .flatMap(part -> part.lacks(isOn).stream())
                     .min(Comparator.comparingInt(Set::size));
         }
         Set<String> options = new TreeSet<>();
         for (Formula part : ((All) this).parts) {
-            Optional<Set<String>> more = part.lacks(on);
+            Optional<Set<String>> more = part.lacks(isOn);
             boolean isUnsatisfiable = more.isEmpty();
             if (isUnsatisfiable) {
                 return more;

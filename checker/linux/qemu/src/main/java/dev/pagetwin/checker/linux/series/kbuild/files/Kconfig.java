@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.series.kbuild;
+package dev.pagetwin.checker.linux.series.kbuild.files;
 
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import java.io.IOException;
@@ -11,23 +11,26 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /** The names of the options that some Kconfig files define, to tell which of them a series adds. */
-final class Kconfig {
-    /** The options of type bool or tristate. */
-    private final Set<String> switches = new TreeSet<>();
-    /** All options. */
-    private final Set<String> defined = new HashSet<>();
+public final class Kconfig {
+    private final Set<String> boolAndTristateOptions = new TreeSet<>();
+    private final Set<String> allOptions = new HashSet<>();
 
-    static boolean isKconfig(String path) {
+    /** Whether the name of a file starts with {@code Kconfig}. */
+    public static boolean isKconfig(String path) {
         return path.startsWith("Kconfig", path.lastIndexOf('/') + 1);
     }
 
-    /** Reads only the Kconfig files among some paths, without following their {@code source} lines. */
-    static Kconfig read(Path tree, Overlay overlay, Collection<String> paths) throws IOException {
+    /**
+     * Reads only the Kconfig files among some paths, without following their {@code source} lines.
+     *
+     * @throws IOException if a file cannot be accessed
+     */
+    public static Kconfig read(Path tree, Overlay overlay, Collection<String> paths) throws IOException {
         Kconfig kconfig = new Kconfig();
         for (String path : paths) {
             // scripts/kconfig has only test data, and other architectures do not matter.
             if (isKconfig(path) && !path.matches("arch/(?!arm64/).*/.*|scripts/kconfig/.*")) {
-                kconfig.parse(Snapshot.read(tree, overlay, path).text());
+                kconfig.parse(VersionFiles.read(tree, overlay, path).text());
             }
         }
         return kconfig;
@@ -41,11 +44,11 @@ final class Kconfig {
             String keyword = words[0];
             if (keyword.matches("(menu)?config") && words.length > 1) {
                 name = "CONFIG_" + words[1].strip();
-                defined.add(name);
+                allOptions.add(name);
             } else if (keyword.equals("choice")) {
                 name = "";
             } else if (keyword.matches("(def_)?(bool|tristate)")) {
-                switches.add(name);
+                boolAndTristateOptions.add(name);
             }
         }
     }
@@ -75,14 +78,14 @@ final class Kconfig {
     }
 
     /** Returns the options that these files define, and those of {@code base} do not. */
-    Set<String> addedSince(Kconfig base) {
-        Set<String> added = new TreeSet<>(defined);
-        added.removeIf(base.defined::contains);
+    public Set<String> addedSince(Kconfig base) {
+        Set<String> added = new TreeSet<>(allOptions);
+        added.removeIf(base.allOptions::contains);
         return added;
     }
 
     /** Returns whether an option is a bool or a tristate. */
-    boolean isSwitch(String option) {
-        return switches.contains(option);
+    public boolean isSwitch(String option) {
+        return boolAndTristateOptions.contains(option);
     }
 }

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.series.kbuild;
+package dev.pagetwin.checker.linux.series.kbuild.files;
 
 import dev.pagetwin.checker.common.host.Directories;
 import java.io.IOException;
@@ -14,7 +14,7 @@ import java.util.List;
  * {@code .rmap.o.cmd}, and {@code rmap.o.warnings} and {@code rmap.o.names} from our compiler wrapper
  * {@code cached-headers}. A recipe writes the {@code .cmd} file last, so that file shows whether the recipe finished.
  */
-record KbuildTarget(Path file) {
+public record KbuildTarget(Path file) {
     private static final String COMMAND_SUFFIX = ".cmd";
     private static final String WARNINGS_SUFFIX = ".warnings";
     private static final String NAMES_SUFFIX = ".names";
@@ -26,7 +26,7 @@ record KbuildTarget(Path file) {
      * Returns the target that a file belongs to. For example, {@code .rmap.o.cmd} belongs to {@code rmap.o}. Any other
      * file is a target itself.
      */
-    static KbuildTarget owning(Path file) {
+    public static KbuildTarget owning(Path file) {
         String name = Directories.name(file);
         if (name.startsWith(".") && name.substring(1).endsWith(COMMAND_SUFFIX)) {
             return new KbuildTarget(file.resolveSibling(name.substring(1, name.length() - COMMAND_SUFFIX.length())));
@@ -38,26 +38,31 @@ record KbuildTarget(Path file) {
     }
 
     /** The makefile fragment with the target's command line and dependencies. */
-    Path commandFile() {
+    public Path commandFile() {
         return file.resolveSibling("." + Directories.name(file) + COMMAND_SUFFIX);
     }
 
     /** The compiler's output, which cached-headers keeps. */
-    Path warningsFile() {
+    public Path warningsFile() {
         return file.resolveSibling(Directories.name(file) + WARNINGS_SUFFIX);
     }
 
     /** A header with the object's own macros, which cached-headers writes and the object depends on. */
-    Path namesFile() {
+    public Path namesFile() {
         return file.resolveSibling(Directories.name(file) + NAMES_SUFFIX);
     }
 
-    boolean isObject() {
+    /** Whether the target is an object file. */
+    public boolean isObject() {
         return Directories.name(file).endsWith(".o");
     }
 
-    /** Returns whether the recipe has begun to write anything since it last wrote the .cmd file. */
-    boolean isNewerThanCommandFile() throws IOException {
+    /**
+     * Returns whether the recipe has begun to write anything since it last wrote the .cmd file.
+     *
+     * @throws IOException if a file cannot be accessed
+     */
+    public boolean isNewerThanCommandFile() throws IOException {
         if (!Files.isRegularFile(commandFile())) {
             return false;
         }
@@ -70,8 +75,12 @@ record KbuildTarget(Path file) {
         return false;
     }
 
-    /** Returns whether the .cmd file was cut short. make would stop at its syntax, or overlook a changed header. */
-    boolean hasTruncatedCommandFile() throws IOException {
+    /**
+     * Returns whether the .cmd file was cut short. make would stop at its syntax, or overlook a changed header.
+     *
+     * @throws IOException if a file cannot be accessed
+     */
+    public boolean hasTruncatedCommandFile() throws IOException {
         if (!Files.isRegularFile(commandFile()) || endsWithDependencies()) {
             return false;
         }
@@ -100,15 +109,21 @@ record KbuildTarget(Path file) {
     /**
      * Returns whether the object exports symbols, and its .cmd file has no checksums for them. With {@code
      * CONFIG_MODVERSIONS}, the recipe appends these checksums as its last step.
+     *
+     * @throws IOException if a file cannot be accessed
      */
-    boolean lacksSymbolVersions() throws IOException {
+    public boolean lacksSymbolVersions() throws IOException {
         String object = Directories.text(file);
         boolean exports = object.contains("__export_symbol_") || object.contains("__ksymtab_");
         return exports && !StateFiles.read(commandFile()).contains("#SYMVER");
     }
 
-    /** Deletes the target and then its records, so that make builds it again. */
-    void delete() throws IOException {
+    /**
+     * Deletes the target and then its records, so that make builds it again.
+     *
+     * @throws IOException if a file cannot be accessed
+     */
+    public void delete() throws IOException {
         for (Path path : List.of(file, warningsFile(), namesFile(), commandFile())) {
             if (Files.isRegularFile(path)) {
                 Files.delete(path);

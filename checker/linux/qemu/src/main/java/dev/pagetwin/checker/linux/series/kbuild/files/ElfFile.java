@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.series.kbuild;
+package dev.pagetwin.checker.linux.series.kbuild.files;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Recognises an ELF file whose writer was killed. */
-final class ElfFile {
+public final class ElfFile {
     private static final int MAGIC = 0x7f454c46;
     private static final int HEADER_BYTES = 64;
     private static final int EI_CLASS = 4;
@@ -27,8 +27,12 @@ final class ElfFile {
 
     private ElfFile() {}
 
-    /** Returns whether a file has an ELF header and its whole section table, which binutils put at the end. */
-    static boolean isComplete(Path file) throws IOException {
+    /**
+     * Returns whether a file has an ELF header and its whole section table, which binutils put at the end.
+     *
+     * @throws IOException if the file cannot be read
+     */
+    public static boolean isComplete(Path file) throws IOException {
         ByteBuffer header;
         try (InputStream in = Files.newInputStream(file)) {
             header = ByteBuffer.wrap(in.readNBytes(HEADER_BYTES));

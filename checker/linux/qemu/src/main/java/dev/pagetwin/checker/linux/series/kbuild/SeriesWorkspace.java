@@ -1,0 +1,220 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.series.kbuild.Jobs.Job;
+import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet;
+import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
+import dev.pagetwin.checker.linux.series.patch.Overlay;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Prepares a {@link Workspace} for the build of one version of a patch series. A version is the base (the tree without
+ * the series) or the tree after one of the patches. Every use of make takes these steps:
+ *
+ * <ol>
+ *   <li>{@link #runLockedUnlessCached} takes the workspace's lock.
+ *   <li>{@link #useObjects} activates the set of object files on which make is to work.
+ *   <li>{@link #configure} puts the version's sources and config in place.
+ * </ol>
+ *
+ * <p>A series is untrusted, and a build runs its Makefiles, scripts and host programs. So a series works on a copy of
+ * the base's objects. Another series may reuse that copy only if its build would run the same code on the host.
+ */
+final class SeriesWorkspace {
+    private final Workspace workspace;
+    private final Jobs jobs;
+    private final Toolchain tools;
+
+    /** A digest of the compiler, the linker and their options. Objects are reused only if it is the same. */
+    private final String toolsDigest;
+
+    private final BuildProgress progress;
+
+    /** The job that builds the base. */
+    private final Job base;
+
+    /** A digest of all code that a build of this series may run on the host; see {@link Jobs#hostCodeDigest}. */
+    private final String hostCodeDigest;
+
+    private final Set<String> editedInBase = new TreeSet<>();
+
+    /** The cached result of {@link #checkHostTools()}; null before the first call. */
+    private @Nullable Toolchain hostTools;
+
+    /**
+     * A version whose sources and config are in the workspace, ready for make.
+     *
+     * @param make runs make on that version
+     * @param notes remarks about the config, to be shown to the user
+     * @param edited the files that have changed since the active objects were last used
+     * @param hasSameBuildRules whether .config is unchanged since that last use and no file was deleted, so that the
+     *     kernel consists of the same objects
+     */
+    record Configured(Make make, List<String> notes, Set<String> edited, boolean hasSameBuildRules) {}
+
+    SeriesWorkspace(Workspace workspace, Jobs jobs, Toolchain tools, String toolsDigest, BuildProgress progress)
+            throws IOException {
+        this.workspace = workspace;
+        this.jobs = jobs;
+        this.tools = tools;
+        this.toolsDigest = toolsDigest;
+        this.progress = progress;
+        this.base = jobs.of(jobs.series().base(), Jobs.NO_SERIES_CODE);
+        this.hostCodeDigest = jobs.hostCodeDigest(base);
+    }
+
+    Workspace workspace() {
+        return workspace;
+    }
+
+    Jobs jobs() {
+        return jobs;
+    }
+
+    Job baseJob() {
+        return base;
+    }
+
+    /** Returns the files that this run had to update in the base, because the workspace last held another tree. */
+    Set<String> editedInBase() {
+        return editedInBase;
+    }
+
+    /** Returns the description of a version's build: its sources, its config and its cache key. */
+    Job job(Overlay version) throws IOException {
+        return version.equals(jobs.series().base()) ? base : jobs.of(version, hostCodeDigest);
+    }
+
+    /** Returns the cache directory of a job's kernel. The workspace's lock also guards this directory. */
+    Path kernelDirectory(Job job) throws IOException {
+        return workspace.cache().use(BuildCache.Kind.KERNELS, jobs.release() + "-" + job.key());
+    }
+
+    /**
+     * Does some work under the workspace's lock, unless its result is cached. The cache is checked again while waiting
+     * for the lock, since the other build that holds the lock may produce the same result.
+     *
+     * @param isCached tells whether the result is in the cache
+     * @param work is called with the locked directory
+     */
+    void runLockedUnlessCached(BooleanSupplier isCached, Directories.Work work) throws IOException {
+        Directories.Work ifStillNeeded = lockedDirectory -> {
+            if (!isCached.getAsBoolean()) {
+                // Wait for any processes that a killed earlier build has left running.
+                workspace.writerLock().awaitOrphans(progress);
+                work.fill(lockedDirectory);
+            }
+        };
+        while (!isCached.getAsBoolean()) {
+            if (workspace.cache().tryLocked(workspace.directory(), ifStillNeeded)) {
+                return;
+            }
+            progress.phase("waiting for another build");
+            BuildProgress.pause();
+        }
+    }
+
+    /**
+     * Does some work on a throwaway copy of the base's objects, unless {@code isCached} says that its result exists.
+     */
+    void inScratch(BooleanSupplier isCached, Directories.Work work) throws IOException {
+        runLockedUnlessCached(isCached, lockedDirectory -> {
+            // Check the host's tools first, so that a missing tool is not reported as a problem of a patch.
+            checkHostTools();
+            workspace.useScratch(baseObjects());
+            work.fill(lockedDirectory);
+        });
+    }
+
+    /**
+     * Activates the set of objects from which a version is built. A patched version gets a copy of the base's objects.
+     *
+     * <p>If the version changes a header, make would compile every file that includes the header. To save that time,
+     * {@link HeaderObjects} prepares a set in which the objects that the change cannot affect are marked as up to date.
+     */
+    void useObjects(Overlay version) throws IOException {
+        progress.phase("copying objects");
+        if (version.equals(jobs.series().base())) {
+            workspace.useBase(toolsDigest, baseConfigText());
+            return;
+        }
+        Optional<ObjectSet> adaptedToHeaders = hasBaseObjects()
+                ? new HeaderObjects(this, jobs, workspace).prepare(baseObjects(), version)
+                : Optional.empty();
+        if (adaptedToHeaders.isPresent()) {
+            // Which objects are reused depends on this version's headers, so the set's key must cover them. The
+            // digests of the host code do, because a host program may include any header.
+            String key = Digest.of(hostCodeDigest, jobs.executed(version).toString());
+            workspace.useSeries(adaptedToHeaders.get(), key, jobs.changed(version));
+        } else {
+            workspace.useSeries(baseObjects(), hostCodeDigest, jobs.changed(version));
+        }
+    }
+
+    /**
+     * Returns the workspace's object set for these tools and the base's config. It may hold the build of an older base.
+     */
+    ObjectSet baseObjects() {
+        return workspace.base(toolsDigest, baseConfigText());
+    }
+
+    /** Whether the workspace has a complete build of exactly this base. */
+    boolean hasBaseObjects() throws IOException {
+        return baseObjects().lastBuiltKey().equals(base.key());
+    }
+
+    /** Returns the text of the config options that the base requests from Kconfig. */
+    private String baseConfigText() {
+        return base.config().text(base.added());
+    }
+
+    /**
+     * Puts a version's sources and config into the workspace, for the active objects.
+     *
+     * @param filesWithoutPch the C files that are compiled exactly as kbuild asks, without the precompiled header
+     */
+    Configured configure(Job job, Set<String> filesWithoutPch) throws IOException {
+        Make make = new Make(workspace, checkHostTools(), filesWithoutPch, progress);
+        StateFiles.write(workspace.directory().resolve("description"), "workspace, last used for " + job.name());
+        progress.phase("copying sources");
+        Set<String> edited = new SourceCopy(workspace, progress).sync(job.sources(), filesWithoutPch);
+        if (job == base) {
+            // Another base may have far more or fewer files, so the cache must measure the workspace again.
+            workspace.cache().resized(workspace.directory());
+            editedInBase.addAll(edited);
+        }
+        Path config = workspace.config();
+        String configBefore = StateFiles.read(config);
+        List<String> notes =
+                new Configurator(make, job.config()).configure(job.sources().files(), job.added());
+        boolean hasSameBuildRules = configBefore.equals(StateFiles.read(config)) && deletesNoFile(job, edited);
+        return new Configured(make, notes, edited, hasSameBuildRules);
+    }
+
+    /** Whether all edited files still exist in a job's sources. */
+    private static boolean deletesNoFile(Job job, Set<String> edited) throws IOException {
+        return job.sources().files().keySet().containsAll(edited);
+    }
+
+    /**
+     * Checks once that the host has the tools that kbuild needs, and returns the toolchain with these tools added to
+     * its sandbox.
+     */
+    private Toolchain checkHostTools() {
+        Toolchain checked = hostTools;
+        if (checked == null) {
+            checked = tools.withSandbox(HostTools.addTo(tools.sandbox(), workspace.directory()));
+            hostTools = checked;
+        }
+        return checked;
+    }
+}

@@ -1,0 +1,67 @@
+package dev.pagetwin.checker.linux.series.kbuild.files;
+
+import dev.pagetwin.checker.linux.series.patch.TreeFiles;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/**
+ * Tells which files of the user's tree are not sources of an arm64 kernel. Such files are neither hashed nor copied, so
+ * a build in the user's own tree does not invalidate the cached kernels.
+ */
+public final class SourceFilter {
+    /** The suffixes of files that a build or a patch tool has made. */
+    private static final Set<String> PRODUCT_SUFFIXES = Set.of(
+            "o", "a", "s", "i", "ko", "mod", "dtb", "dtbo", "order", "gcno", "dwo", "su", "lst", "pyc", "orig", "rej");
+
+    /** Generated files for which kbuild leaves no .cmd file. */
+    private static final Set<String> PRODUCT_NAMES = Set.of(
+            "utsversion-tmp.h",
+            "devicetable-offsets.h",
+            "config_data",
+            "av_permissions.h",
+            "flask.h",
+            "hyp_constants.h",
+            "x509.genkey",
+            "signing_key.pem",
+            "dtbs-list");
+
+    /**
+     * The files that an arm64 kernel never needs, a third of the tree: documentation, selftests, perf, and the device
+     * trees and code of other architectures. The pattern spares {@code Documentation/Kconfig}, the code of 32-bit arm,
+     * and the Kconfig files and tables of other architectures, since the build may read them.
+     */
+    private static final Pattern UNUSED =
+            Pattern.compile("Documentation/(?!Kconfig).*|tools/(testing/selftests|perf)/.*"
+                    + "|arch/(?!arm64/)[^/]+/boot/dts/.*\\.dts.?|arch/(?!arm)[^/]+/.*\\.[chS]");
+
+    private SourceFilter() {}
+
+    /** Whether no arm64 Image is made from this file; see {@link #UNUSED}. */
+    public static boolean isUnused(String path) {
+        return UNUSED.matcher(path).matches();
+    }
+
+    /**
+     * Returns whether a file was made by a build, an editor or a run of pagetwin.
+     *
+     * @param exists tells which other paths the tree has
+     */
+    public static boolean isProduct(String path, Predicate<String> exists) {
+        int nameStart = path.lastIndexOf('/') + 1;
+        String name = path.substring(nameStart);
+        String suffix = name.substring(name.lastIndexOf('.') + 1);
+        return name.startsWith(".")
+                || name.endsWith("~")
+                || name.endsWith(".mod.c")
+                || name.endsWith(".tab.h")
+                || name.endsWith(".tab.c")
+                || name.contains(".asn1.")
+                // A report, counterexample or reproducer that pagetwin has written.
+                || TreeFiles.isOutput(path, exists)
+                || PRODUCT_NAMES.contains(name)
+                || PRODUCT_SUFFIXES.contains(suffix)
+                // kbuild leaves a file .NAME.cmd beside most files that it generates.
+                || exists.test(path.substring(0, nameStart) + "." + name + ".cmd");
+    }
+}

@@ -1,0 +1,61 @@
+package dev.pagetwin.checker.linux.series.kbuild.files;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.pagetwin.checker.common.host.Directories;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.HashMap;
+import java.util.Map;
+
+/** The cache's bookkeeping files. Writes are atomic, and a missing file reads as empty. */
+public final class StateFiles {
+    private StateFiles() {}
+
+    /**
+     * Returns the text of a file, or the empty string if the file is missing.
+     *
+     * @throws IOException if a file cannot be accessed
+     */
+    public static String read(Path file) throws IOException {
+        return Files.isRegularFile(file) ? new String(Files.readAllBytes(file), UTF_8) : "";
+    }
+
+    /**
+     * Replaces a file atomically, and creates its directory if necessary.
+     *
+     * @throws IOException if a file cannot be accessed
+     */
+    public static void write(Path file, String text) throws IOException {
+        Path temporary = Files.createTempFile(Files.createDirectories(Directories.parent(file)), ".new-", /* suffix= */ null);
+        Files.writeString(temporary, text);
+        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    /**
+     * Reads keys and values that each end in a NUL. Of two entries with one key, the later counts.
+     *
+     * @throws IOException if a file cannot be accessed
+     */
+    public static Map<String, String> readMap(Path file) throws IOException {
+        String[] fields = read(file).split("\0");
+        Map<String, String> map = new HashMap<>(fields.length);
+        for (int i = 0; i + 1 < fields.length; i += 2) {
+            map.put(fields[i], fields[i + 1]);
+        }
+        return map;
+    }
+
+    /**
+     * Writes a map in the form that {@link #readMap} reads.
+     *
+     * @throws IOException if a file cannot be accessed
+     */
+    public static void writeMap(Path file, Map<String, String> map) throws IOException {
+        StringBuilder text = new StringBuilder();
+        map.forEach((key, value) -> text.append(key).append('\0').append(value).append('\0'));
+        write(file, text.toString());
+    }
+}

@@ -1,0 +1,95 @@
+package dev.pagetwin.checker.linux.series.kbuild.files;
+
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.linux.series.patch.Overlay;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Computes the digest of each source file in the user's tree. Hashing a whole tree takes long, so the file {@code
+ * stamps} in the index directory remembers the digest that belongs to each stamp of the {@link TreeListing}. Only files
+ * with a new stamp are hashed.
+ *
+ * @param index a directory in the cache that belongs to this tree
+ * @param checkStop throws if the user has asked to stop
+ */
+public record TreeDigests(Path tree, TreeListing listing, Path index, Runnable checkStop) {
+    /** The most paths on one command line of sha256sum. */
+    private static final int FILES_PER_COMMAND = 1000;
+
+    private static final Duration SHA256SUM_TIMEOUT = Duration.ofMinutes(30);
+
+    /**
+     * Returns the digest of each source in the user's tree. Only files with a new stamp are read.
+     *
+     * @throws IOException if a file or the index cannot be accessed
+     */
+    public SortedMap<String, String> digestByPath() throws IOException {
+        Map<String, String> stampByPath = listing.sourceStamps();
+        Map<String, String> oldDigestByStamp = StateFiles.readMap(index.resolve("stamps"));
+        List<String> pathsToHash = new ArrayList<>();
+        stampByPath.forEach((path, stamp) -> {
+            if (!oldDigestByStamp.containsKey(stamp) && !Files.isSymbolicLink(tree.resolve(path))) {
+                pathsToHash.add(path);
+            }
+        });
+        Map<String, String> newDigestByPath = hashFiles(pathsToHash);
+        // Build the new index, and the result. The capacity is large enough to avoid rehashing.
+        Map<String, String> digestByStamp = new HashMap<>(2 * stampByPath.size());
+        SortedMap<String, String> digestByPath = new TreeMap<>();
+        for (Map.Entry<String, String> file : stampByPath.entrySet()) {
+            checkStop.run();
+            String path = file.getKey();
+            String stamp = file.getValue();
+            String digest = newDigestByPath.containsKey(path) ? newDigestByPath.get(path) : oldDigestByStamp.get(stamp);
+            if (digest == null) {
+                // A symbolic link, or a file that sha256sum could not read.
+                digest = VersionFiles.digestOfFile(VersionFiles.read(tree, Overlay.NONE, path));
+            }
+            digestByStamp.put(stamp, digest);
+            digestByPath.put(path, digest);
+        }
+        if (!digestByStamp.equals(oldDigestByStamp)) {
+            StateFiles.writeMap(index.resolve("stamps"), digestByStamp);
+        }
+        return digestByPath;
+    }
+
+    /**
+     * Hashes regular files, and returns their digests by path. Unreadable files are left out. This runs sha256sum,
+     * which is several times as fast as a cold JVM.
+     */
+    private Map<String, String> hashFiles(List<String> paths) {
+        Map<String, String> digests = new HashMap<>();
+        for (int from = 0; from < paths.size(); from += FILES_PER_COMMAND) {
+            checkStop.run();
+            List<String> command = new ArrayList<>(List.of("sha256sum", "--zero", "--"));
+            command.addAll(paths.subList(from, Math.min(paths.size(), from + FILES_PER_COMMAND)));
+            String output =
+                    new Subprocess(command).in(tree).run(index, SHA256SUM_TIMEOUT).out();
+            // Each line is "HASH  PATH" and a NUL.
+            // If sha256sum was killed, its last line may name only the start of a path.
+            String wholeLines = output.substring(0, output.lastIndexOf('\0') + 1);
+            for (String line : wholeLines.split("\0")) {
+                String[] fields = line.split("  ", 2);
+                if (fields.length == 2) {
+                    String sha256 = fields[0];
+                    String path = fields[1];
+                    // Give the digest the same form as VersionFiles.digestOfFile() does.
+                    char kindLetter = VersionFiles.kindOf(tree.resolve(path)).name().charAt(0);
+                    digests.put(path, kindLetter + Digest.ofSha256(sha256));
+                }
+            }
+        }
+        return digests;
+    }
+}

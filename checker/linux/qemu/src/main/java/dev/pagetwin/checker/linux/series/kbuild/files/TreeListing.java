@@ -1,0 +1,130 @@
+package dev.pagetwin.checker.linux.series.kbuild.files;
+
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.series.patch.TreeFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The files of the user's tree, each with a stamp that every edit changes: {@code INODE:SIZE:CTIME}. Listing a tree is
+ * much faster than hashing it, so {@link TreeDigests} hashes only the files whose stamps it has not seen before.
+ */
+public final class TreeListing {
+    /** The stamp of a file that is younger than this is not trusted. */
+    private static final int RECENT_SECONDS = 2;
+
+    private static final Duration FIND_TIMEOUT = Duration.ofMinutes(30);
+
+    private final Path tree;
+
+    /** The output of {@link #runFind}. */
+    private final String listing;
+
+    private final String digest;
+
+    /** The cached result of {@link #sourceStamps()}. */
+    private @Nullable Map<String, String> sourceStamps;
+
+    /**
+     * Lists a tree.
+     *
+     * @param scratch a directory for temporary files
+     * @throws IOException if the top directory of the tree cannot be read
+     */
+    public TreeListing(Path tree, Path scratch) throws IOException {
+        this.tree = tree;
+        this.listing = runFind(tree, scratch);
+        this.digest = Digest.of(listing);
+    }
+
+    /**
+     * Lists the files of a tree with find. The result has {@code STAMP\0PATH\0} for each file. The directory {@code
+     * scratch} is for temporary files.
+     */
+    private static String runFind(Path tree, Path scratch) throws IOException {
+        List<String> command = new ArrayList<>(List.of("find", "-H"));
+        // Search only those entries of the top directory that belong to the kernel, and not patches or reports.
+        try (Stream<Path> top = Files.list(tree)) {
+            top.filter(TreeFiles::isSource).map(Directories::name).sorted().forEach(command::add);
+        }
+        // Do not enter hidden directories, or those of generated headers.
+        String skipGenerated = "-type d ( -name .* -o -path include/config -o -path *include/generated ) -prune -o";
+        // For each file or link, print INODE:SIZE:CTIME.
+        String printStamp = "( -type f -o -type l ) -printf %i:%s:%C@";
+        // A very recent file could change again within one tick of its ctime, and so keep its stamp. The expression
+        // means "the file is old, or else print a random suffix". No later run gets the same suffix, so no later run
+        // trusts the digest of this stamp.
+        long recent = Instant.now().getEpochSecond() - RECENT_SECONDS;
+        String markRecent = "( ! -newerct @" + recent + " -o -printf :" + UUID.randomUUID() + " )";
+        String printPath = "-printf \\0%p\\0";
+        String expression = String.join(" ", skipGenerated, printStamp, markRecent, printPath);
+        command.addAll(List.of(expression.split(" ")));
+        Subprocess.Result result = new Subprocess(command).in(tree).run(scratch, FIND_TIMEOUT);
+        if (!result.succeeded()) {
+            throw new BadInput(tree + ": cannot be read, " + result.errorLine());
+        }
+        return result.out();
+    }
+
+    /** Returns a digest of all paths and stamps, which stays the same as long as no file is touched. */
+    public String digest() {
+        return digest;
+    }
+
+    /** Returns the stamp of each listed file, by path. Unused files and build products are left out. */
+    Map<String, String> sourceStamps() {
+        if (sourceStamps != null) {
+            return sourceStamps;
+        }
+        String[] fields = listing.split("\0");
+        Map<String, String> listed = new LinkedHashMap<>(fields.length);
+        for (int i = 0; i + 1 < fields.length; i += 2) {
+            String stamp = fields[i];
+            String path = fields[i + 1];
+            if (!SourceFilter.isUnused(path)) {
+                listed.put(path, stamp);
+            }
+        }
+        Map<String, String> sources = new LinkedHashMap<>(listed);
+        sources.keySet().removeIf(path -> SourceFilter.isProduct(path, listed::containsKey));
+        sourceStamps = sources;
+        return sources;
+    }
+
+    /**
+     * Whether a file of the tree still has the stamp that the listing gave it. Always false for a file that had only
+     * just been changed when it was listed, since its stamp got a random suffix.
+     */
+    public boolean hasListedStamp(String path) {
+        try {
+            Map<String, Object> stat =
+                    Files.readAttributes(tree.resolve(path), "unix:ino,size,ctime", LinkOption.NOFOLLOW_LINKS);
+            if (!(stat.get("ctime") instanceof FileTime ctime)) {
+                return false;
+            }
+            Instant changed = ctime.toInstant();
+            // Write the stamp as find does, which prints the ctime with ten decimal places.
+            String time = String.format(Locale.ROOT, "%d.%09d0", changed.getEpochSecond(), changed.getNano());
+            String stamp = stat.get("ino") + ":" + stat.get("size") + ":" + time;
+            return stamp.equals(sourceStamps().get(path));
+        } catch (IOException vanished) {
+            return false;
+        }
+    }
+}

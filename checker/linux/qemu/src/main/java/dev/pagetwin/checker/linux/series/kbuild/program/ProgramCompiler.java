@@ -1,0 +1,206 @@
+package dev.pagetwin.checker.linux.series.kbuild.program;
+
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.linux.common.host.Sandbox;
+import dev.pagetwin.checker.linux.guest.setup.Setup;
+import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.series.kbuild.BuildCache;
+import dev.pagetwin.checker.linux.series.kbuild.HostTools;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Compiles a user's C files or a kernel selftest for arm64, for {@link ProgramBuilder}. The sources are copied to a
+ * work directory, where the script {@code user-program.sh} compiles them in a sandbox. The script uses the UAPI headers
+ * of the kernel tree if there is one.
+ *
+ * @param setup provides the cross-compiler and the libc
+ * @param copier reads the kernel tree with the patch series applied
+ */
+record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
+    /** The paths that are copied for {@code make headers}. A series that changes none reuses the cached headers. */
+    private static final String PATHS_FOR_HEADERS =
+            "Makefile scripts include/uapi include/asm-generic/Kbuild arch/arm64/Makefile"
+                    + " arch/arm64/tools arch/arm64/include/uapi arch/arm64/include/asm/Kbuild arch/arm64/kernel/Makefile.syscalls";
+
+    /** The paths that are copied to build a selftest. */
+    private static final String PATHS_FOR_SELFTESTS = UserProgram.SELFTESTS
+            + " tools/arch tools/build tools/include tools/lib tools/scripts scripts include lib mm arch/arm64/include arch/arm64/tools";
+
+    /** The selftest headers that are copied for a user's C files. */
+    private static final String PATHS_FOR_C_FILES =
+            UserProgram.SELFTESTS + "kselftest.h " + UserProgram.SELFTESTS + "kselftest_harness.h";
+
+    /** An error of the compiler or the linker. */
+    private static final Pattern ERROR = Pattern.compile("[Ee]rror: |undefined ref|multiple def|cannot find");
+
+    /** The most lines of compiler output that are shown. */
+    private static final int MAX_ERROR_LINES = 20;
+
+    /**
+     * A C file that is linked with the user's C files, so that a program that dies of a fault still shows its output.
+     */
+    private static final String RUNTIME = "user-runtime.c";
+
+    /** The time limit for one step of the script. */
+    private static final Duration STEP_TIMEOUT = Duration.ofMinutes(15);
+
+    /** What one run of the script does. */
+    private enum ScriptStep {
+        INSTALL_HEADERS("headers"),
+        COMPILE_SELFTEST("selftest"),
+        COMPILE_C_FILES("file");
+
+        /** The argument that selects the step. */
+        private final String argument;
+
+        ScriptStep(String argument) {
+            this.argument = argument;
+        }
+    }
+
+    /** Compiles a selftest or a user's C files in the directory {@code work}, and returns the binary. */
+    byte[] compile(UserProgram program, BuildCache builds, Path work) throws IOException {
+        Path selftestTree = program.tree();
+        Path treeUnderTest = copier.linux();
+        // The tree that supplies the UAPI headers: the tree under test, or else the selftest's tree.
+        Path tree = treeUnderTest == null ? selftestTree : treeUnderTest;
+        List<String> files;
+        progress.at("compiling " + program.name(), /* steps= */ 0, /* max= */ 0);
+        if (selftestTree != null) {
+            String file = program.file().toString();
+            files = List.of(file);
+            if (!Files.isDirectory(selftestTree)
+                    || !UserProgram.hasMain(file, copier.read(selftestTree, file).text())) {
+                throw new BadInput(file + ": no such program in " + selftestTree + "; give a C file with main()");
+            }
+            copier.copyFromTree(selftestTree, PATHS_FOR_SELFTESTS, work);
+        } else {
+            files = copySources(program, work.resolve("program"));
+            Files.writeString(work.resolve(RUNTIME), Resource.text(ProgramBuilder.class, RUNTIME));
+            if (tree != null) {
+                copier.copyFromTree(tree, PATHS_FOR_C_FILES, work);
+            }
+        }
+        // Without a tree there are no headers to add, so the script gets a directory that does not exist.
+        Path headers = tree == null ? work.resolve("none") : installedHeaders(tree, builds);
+        ScriptStep step = selftestTree == null ? ScriptStep.COMPILE_C_FILES : ScriptStep.COMPILE_SELFTEST;
+        Path binary = runStep(work, headers, step, files);
+        return Files.readAllBytes(binary);
+    }
+
+    /**
+     * Copies a user's C files and their headers, and keeps their relative positions so that includes still work.
+     * Returns the paths of the C files, relative to {@code to}.
+     */
+    private static List<String> copySources(UserProgram program, Path to) throws IOException {
+        List<Path> sources = Stream.concat(Stream.of(program.file()), program.moreSources().stream())
+                .map(source -> source.toAbsolutePath().normalize())
+                .distinct()
+                .toList();
+        Set<Path> files = new HashSet<>(sources);
+        sources.forEach(source -> files.addAll(LocalHeaders.headersOf(source)));
+        Path root = commonAncestor(Directories.parent(sources.get(0)), files);
+        for (Path file : files) {
+            Path copy = to.resolve(root.relativize(file));
+            Files.createDirectories(Directories.parent(copy));
+            Files.copy(file, copy);
+        }
+        return sources.stream().map(root::relativize).map(Path::toString).toList();
+    }
+
+    /** Returns the deepest directory, at or above {@code start}, that contains all files. */
+    private static Path commonAncestor(Path start, Set<Path> files) {
+        Path ancestor = start;
+        for (Path file : files) {
+            while (!file.startsWith(ancestor)) {
+                ancestor = Directories.parent(ancestor);
+            }
+        }
+        return ancestor;
+    }
+
+    /** Returns the directory with a tree's UAPI headers. It runs {@code make headers}, unless the result is cached. */
+    private Path installedHeaders(Path tree, BuildCache builds) throws IOException {
+        // The key in the cache covers all that affects the headers: the script, and each source file with its content.
+        StringBuilder key = new StringBuilder(script());
+        for (String path : copier.listSources(tree, PATHS_FOR_HEADERS)) {
+            key.append(Digest.of(path, copier.read(tree, path).toString()));
+        }
+        Path headers = builds.result(Digest.of(key.toString()));
+        if (!Files.exists(headers)) {
+            Directories.withTemporary(Directories.parent(headers), work -> {
+                copier.copyFromTree(tree, PATHS_FOR_HEADERS, work);
+                Path installed = runStep(work, headers, ScriptStep.INSTALL_HEADERS, List.of("make headers"));
+                // The rename may fail because another process has cached the same headers meanwhile. That is no error.
+                if (!installed.toFile().renameTo(headers.toFile()) && !Files.exists(headers)) {
+                    throw new IOException("the headers cannot be moved");
+                }
+            });
+        }
+        return headers;
+    }
+
+    /**
+     * Runs one step of user-program.sh in the sandbox, and returns the file or directory that it made. A symbolic link
+     * is refused as a result, since it could lead out of the sandbox.
+     *
+     * @param files the C files to compile; for {@code INSTALL_HEADERS}, the name of the step in an error message
+     * @throws BadInput with the compiler's errors
+     */
+    private Path runStep(Path work, Path headers, ScriptStep step, List<String> files) {
+        String fileNames = String.join(" ", files);
+        Toolchain tools = setup.toolchain();
+        Path libc = setup.libc();
+        progress.at(
+                step == ScriptStep.INSTALL_HEADERS ? "installing the headers" : "compiling " + fileNames, /* steps= */ 0, /* max= */ 0);
+        // The script may run the compiler and the host's tools, read the libc and the headers, and write only to work.
+        Sandbox sandbox =
+                HostTools.visibleIn(tools.sandbox()).reading(libc, headers).writing(work);
+        // The second "sh" is the script's $0, and its arguments follow.
+        List<String> command = new ArrayList<>(
+                List.of("sh", "-c", script(), "sh", tools.prefix(), libc.toString(), headers.toString(), step.argument));
+        command.addAll(files);
+        Subprocess.Result result =
+                new Subprocess(sandbox.wrap(command)).in(work).run(Directories.parent(work), STEP_TIMEOUT);
+        Path output = work.resolve("result");
+        if (result.succeeded() && isPlainFileOrDirectory(output)) {
+            return output;
+        }
+        boolean mayLackSourceFile = step == ScriptStep.COMPILE_C_FILES && result.err().contains("undefined reference");
+        String advice = mayLackSourceFile ? "; quote all C files of a program together, as in 'main.c util.c'" : "";
+        // Remove the temporary directory from the paths in the compiler's messages.
+        throw compileError(
+                fileNames + ": does not compile" + advice,
+                result.err().replace(work + "/src/", "").lines().toList());
+    }
+
+    private static boolean isPlainFileOrDirectory(Path path) {
+        return !Files.isSymbolicLink(path) && (Files.isRegularFile(path) || Files.isDirectory(path));
+    }
+
+    /** Returns an error with the compiler's error lines or, if none is recognised, the start of its output. */
+    private static BadInput compileError(String heading, List<String> lines) {
+        List<String> errors = lines.stream().filter(ERROR.asPredicate()).toList();
+        List<String> shown = errors.isEmpty() ? lines : errors;
+        return new BadInput(Stream.concat(Stream.of(heading), shown.stream().limit(MAX_ERROR_LINES))
+                .toList());
+    }
+
+    private static String script() {
+        return Resource.text(ProgramBuilder.class, "user-program.sh");
+    }
+}

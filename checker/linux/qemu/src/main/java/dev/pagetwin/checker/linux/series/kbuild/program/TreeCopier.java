@@ -1,0 +1,74 @@
+package dev.pagetwin.checker.linux.series.kbuild.program;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.linux.series.kbuild.SourceCopy;
+import dev.pagetwin.checker.linux.series.kbuild.files.SourceFilter;
+import dev.pagetwin.checker.linux.series.kbuild.files.VersionFiles;
+import dev.pagetwin.checker.linux.series.patch.Overlay;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Copies parts of a kernel tree into a work directory, for {@link ProgramCompiler}. The tree on disk is not patched, so
+ * the patch series is applied to each file as it is read.
+ *
+ * @param linux the tree under test, or null
+ * @param version the files that the series changes in the tree under test, with their new contents
+ */
+record TreeCopier(@Nullable Path linux, Overlay version) {
+    /** Copies the sources at or below some paths, with the series applied, to {@code work/src}. */
+    void copyFromTree(Path tree, String paths, Path work) throws IOException {
+        for (String path : listSources(tree, paths)) {
+            Overlay.Entry entry = read(tree, path);
+            Path file = work.resolve("src").resolve(path);
+            if (entry.kind() != Overlay.Kind.DELETED) {
+                Directories.parent(file).toFile().mkdirs();
+                SourceCopy.write(file, entry);
+            }
+        }
+    }
+
+    /**
+     * Lists the sources at or below some paths, which are separated by spaces. The paths are sorted in reverse, so that
+     * {@code a/b} comes before {@code a}. If {@code a} is a symbolic link, {@link #copyFromTree} thus writes
+     * {@code a/b} before the link exists, and never writes through a link to a place outside the work directory.
+     */
+    Set<String> listSources(Path tree, String paths) throws IOException {
+        Set<String> found = new TreeSet<>(Comparator.<String>reverseOrder());
+        for (String root : paths.split(" ")) {
+            Path start = tree.resolve(root);
+            List<Path> onDisk = Files.isRegularFile(start) ? List.of(start) : Directories.files(start);
+            onDisk.forEach(file -> found.add(tree.relativize(file).toString()));
+            // The series may add files that are not on disk.
+            for (String path : changesTo(tree).files().keySet()) {
+                if (Path.of(path).startsWith(root)) {
+                    found.add(path);
+                }
+            }
+        }
+        Set<String> sources = new LinkedHashSet<>(found);
+        // Leave out the files that an earlier build in the tree has generated.
+        sources.removeIf(path -> SourceFilter.isProduct(path, found::contains));
+        return sources;
+    }
+
+    /** Returns a file of a tree, with the series applied if it is the tree under test. */
+    Overlay.Entry read(Path tree, String path) throws IOException {
+        return VersionFiles.read(tree.toAbsolutePath().normalize(), changesTo(tree), path);
+    }
+
+    /**
+     * Returns the series' changes if {@code tree} is the tree under test. A selftest may come from another tree, which
+     * gets no changes.
+     */
+    private Overlay changesTo(Path tree) throws IOException {
+        return linux != null && Files.isSameFile(linux, tree) ? version : Overlay.NONE;
+    }
+}
