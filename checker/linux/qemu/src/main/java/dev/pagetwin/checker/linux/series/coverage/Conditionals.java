@@ -72,7 +72,7 @@ record Conditionals(List<Arm> arms) {
      * @param isEarlierArmBuilt whether an earlier arm is built in its place
      */
     private static Reason whyLeftOut(Formula guard, Set<String> options, boolean isEarlierArmBuilt) {
-        Optional<Set<String>> missingOptions = guard.lacks(options::contains);
+        Optional<Set<String>> missingOptions = guard.missingOptions(options::contains);
         if (missingOptions.isPresent() && !missingOptions.get().isEmpty()) {
             return Reason.of(Reason.Kind.OPTION, missingOptions.get());
         }

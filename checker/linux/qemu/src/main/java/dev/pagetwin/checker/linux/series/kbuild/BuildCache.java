@@ -30,7 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>A process that uses an entry holds a <em>lease</em> on it until {@link #close}. A lease is a shared file lock
  *       ({@link Leases}). Eviction needs the same lock exclusively, so an entry with a lease is never evicted.
- *   <li>Only one build at a time may change a workspace; see {@link #tryLocked}.
+ *   <li>Only one build at a time may change a workspace; see {@link #tryRunLocked}.
  *   <li>Entries are published and deleted by renaming, so that an interruption never leaves a partial entry.
  * </ul>
  *
@@ -38,7 +38,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class BuildCache implements Closeable {
     /** The environment variable that limits the size of {@link #root}. */
-    static final String LIMIT = "PAGETWIN_CACHE_GB";
+    static final String LIMIT_VARIABLE = "PAGETWIN_CACHE_GB";
 
     /** The default limit in gigabytes, which has room for three workspaces and some dozens of kernels. */
     private static final String DEFAULT_GB = "10";
@@ -91,14 +91,14 @@ public final class BuildCache implements Closeable {
     }
 
     /**
-     * Converts a value of {@link #LIMIT} to bytes. Null or an empty value gives the default.
+     * Converts a value of {@link #LIMIT_VARIABLE} to bytes. Null or an empty value gives the default.
      *
      * @throws BadInput if the value is not a number
      */
-    static long limit(@Nullable String value) {
+    static long parseLimit(@Nullable String value) {
         String gigabytes = value == null || value.isEmpty() ? DEFAULT_GB : value;
         if (!gigabytes.matches("\\d+(\\.\\d+)?")) {
-            throw new BadInput(LIMIT + ": found '" + gigabytes + "', expected a number of gigabytes, such as 20");
+            throw new BadInput(LIMIT_VARIABLE + ": found '" + gigabytes + "', expected a number of gigabytes, such as 20");
         }
         return (long) (Double.parseDouble(gigabytes) * BYTES_PER_GB);
     }
@@ -119,7 +119,7 @@ public final class BuildCache implements Closeable {
      *
      * @throws IOException if the lease cannot be taken
      */
-    public Path use(Kind kind, String name) throws IOException {
+    public Path lease(Kind kind, String name) throws IOException {
         Path entry = directory(kind).resolve(name);
         if (!leases.containsKey(entry)) {
             leases.put(entry, Leases.share(root, entry));
@@ -130,12 +130,12 @@ public final class BuildCache implements Closeable {
     }
 
     /**
-     * Returns the file for a small cached result, and protects it as {@link #use} does.
+     * Returns the file for a small cached result, and protects it as {@link #lease} does.
      *
      * @throws IOException if the lease cannot be taken
      */
-    public Path result(String key) throws IOException {
-        return use(Kind.RESULTS, key).resolve("result");
+    public Path leaseResultFile(String key) throws IOException {
+        return lease(Kind.RESULTS, key).resolve("result");
     }
 
     /**
@@ -169,12 +169,12 @@ public final class BuildCache implements Closeable {
 
     /**
      * Returns an entry's size in bytes. Measuring a workspace takes too long to do in each run, so its size is stored
-     * in {@link #SIZE_FILE} until {@link #resized} deletes that file.
+     * in {@link #SIZE_FILE} until {@link #forgetSize} deletes that file.
      */
     private long sizeOf(Path entry) throws IOException {
         Path sizeFile = entry.resolve(SIZE_FILE);
         if (entry.startsWith(directory(Kind.WORKSPACES)) && !Files.exists(sizeFile)) {
-            tryLocked(entry, locked -> {
+            tryRunLocked(entry, locked -> {
                 // The directory's time tells trim() when it was last used, so writing the size must not change it.
                 FileTime lastUse = Files.getLastModifiedTime(entry);
                 StateFiles.write(sizeFile, Long.toString(Directories.size(entry)));
@@ -189,7 +189,7 @@ public final class BuildCache implements Closeable {
     }
 
     /** Forgets a workspace's remembered size, after a change to its files. The caller holds the workspace's lock. */
-    void resized(Path workspace) throws IOException {
+    void forgetSize(Path workspace) throws IOException {
         Files.deleteIfExists(workspace.resolve(SIZE_FILE));
     }
 
@@ -202,7 +202,7 @@ public final class BuildCache implements Closeable {
             }
             // A workspace may be changed only under its own lock, which is separate from the lease.
             if (entry.startsWith(directory(Kind.WORKSPACES))) {
-                return tryLocked(entry, this::discard);
+                return tryRunLocked(entry, this::discard);
             }
             discard(entry);
             return true;
@@ -276,14 +276,14 @@ public final class BuildCache implements Closeable {
 
     /** Returns an unused path in the trash. Its lease keeps other processes from evicting it meanwhile. */
     private Path newTrashEntry() throws IOException {
-        return use(Kind.TRASH, UUID.randomUUID().toString());
+        return lease(Kind.TRASH, UUID.randomUUID().toString());
     }
 
     /**
      * Takes a workspace's lock, and calls {@code work.fill} with the workspace. Returns false without waiting if
      * another thread or process holds the lock.
      */
-    boolean tryLocked(Path workspace, Directories.Work work) throws IOException {
-        return new WorkspaceLock(root.resolve("locks")).tryLocked(workspace, work);
+    boolean tryRunLocked(Path workspace, Directories.Work work) throws IOException {
+        return new WorkspaceLock(root.resolve("locks")).tryRunLocked(workspace, work);
     }
 }

@@ -30,7 +30,7 @@ final class BuildProgress {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     /** The number of commands that a build runs in parallel. */
-    static final int JOBS = Runtime.getRuntime().availableProcessors();
+    static final int PARALLEL_JOBS = Runtime.getRuntime().availableProcessors();
 
     private final Progress progress;
     private final Stop stop;
@@ -47,7 +47,7 @@ final class BuildProgress {
     }
 
     /** Reports a step without a time estimate. Throws as {@link #checkStop} does. */
-    void phase(String message) {
+    void reportPhase(String message) {
         checkStop();
         progress.at(notice + message, /* steps= */ 0, /* max= */ 0);
     }
@@ -57,12 +57,12 @@ final class BuildProgress {
      *
      * @return a callback that reports the progress, given the objects that make has started so far
      */
-    Consumer<List<String>> compiling(Path tree, List<String> objects) {
+    Consumer<List<String>> startEstimate(Path tree, List<String> objects) {
         Map<String, Long> workByObject = new HashMap<>();
         objects.forEach(stem -> workByObject.put(
                 stem, estimateWork(stem, tree.resolve(stem + ".c").toFile().length())));
         long start = System.nanoTime();
-        return started -> compiled(workByObject, started, (System.nanoTime() - start) / 1e9);
+        return started -> reportEstimate(workByObject, started, (System.nanoTime() - start) / 1e9);
     }
 
     /**
@@ -74,7 +74,7 @@ final class BuildProgress {
     }
 
     /** Reports the progress after some seconds, given each object's work and the objects that make has started. */
-    void compiled(Map<String, Long> workByObject, List<String> started, double seconds) {
+    void reportEstimate(Map<String, Long> workByObject, List<String> started, double seconds) {
         List<String> startedTargets =
                 started.stream().filter(workByObject::containsKey).distinct().toList();
         long total = workByObject.values().stream().mapToLong(Long::longValue).sum() + LINK_WORK;

@@ -55,12 +55,12 @@ record BuildRecords(Workspace workspace) {
         return targets;
     }
 
-    /** Returns the compiler's distinct warnings for these targets, each as a {@link Warning#line}. */
+    /** Returns the compiler's distinct warnings for these targets, each as a {@link Warning#toCacheLine}. */
     List<String> warnings(List<String> targets) throws IOException {
         Map<String, String> lineByText = new LinkedHashMap<>();
         for (String target : targets) {
             String output = StateFiles.read(resolve(target).warningsFile()).replace(workspace.source() + "/", "");
-            Warning.in(target, output).forEach(warning -> lineByText.putIfAbsent(warning.text(), warning.line()));
+            Warning.parseAll(target, output).forEach(warning -> lineByText.putIfAbsent(warning.text(), warning.toCacheLine()));
         }
         return List.copyOf(lineByText.values());
     }
@@ -76,7 +76,7 @@ record BuildRecords(Workspace workspace) {
                     .computeIfAbsent(target.split("/")[0], top -> new ArrayList<>())
                     .add(resolve(target).commandFile());
         }
-        Path cacheFile = workspace.active().file(ObjectSet.State.INPUTS);
+        Path cacheFile = workspace.activeSet().file(ObjectSet.State.INPUTS);
         Map<String, String> cached = StateFiles.readMap(cacheFile);
         Map<String, String> current = new HashMap<>();
         for (List<Path> commandFiles : byTopDirectory.values()) {

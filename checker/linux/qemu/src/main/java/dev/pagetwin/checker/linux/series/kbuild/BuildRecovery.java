@@ -54,8 +54,8 @@ record BuildRecovery(Workspace workspace) {
             untrusted.addAll(unfinishedTargets(files));
         }
         if (!untrusted.isEmpty()) {
-            workspace.active().markBuildIncomplete();
-            workspace.cache().discard(workspace.recordedSteps());
+            workspace.activeSet().markBuildIncomplete();
+            workspace.cache().discard(workspace.recordedSubMakes());
             for (KbuildTarget target : untrusted) {
                 target.delete();
             }
@@ -64,12 +64,12 @@ record BuildRecovery(Workspace workspace) {
     }
 
     private Path marker() throws IOException {
-        return workspace.active().file(ObjectSet.State.WRITING);
+        return workspace.activeSet().file(ObjectSet.State.WRITING);
     }
 
     /** Returns the targets among these files that are visibly incomplete. */
     private Set<KbuildTarget> damagedTargets(List<Path> files) throws IOException {
-        boolean buildCompleted = workspace.active().hasCompleteBuild();
+        boolean buildCompleted = workspace.activeSet().hasCompleteBuild();
         Set<KbuildTarget> damaged = new HashSet<>();
         for (Path file : files) {
             KbuildTarget target = KbuildTarget.owning(file);

@@ -42,7 +42,7 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
 
     /** Runs a program that writes to the objects, and shows {@code phase} as the progress. */
     MakeOutput run(List<String> environment, List<String> program, String phase) throws IOException {
-        return run(environment, program, soFar -> progress.phase(phase));
+        return run(environment, program, soFar -> progress.reportPhase(phase));
     }
 
     /** Runs a program that writes to the objects. The watcher gets its output so far, about once a second. */
@@ -50,7 +50,7 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
         installWrappers();
         BuildRecovery recovery = new BuildRecovery(workspace);
         recovery.beginWriting();
-        Files.createDirectories(workspace.recordedSteps());
+        Files.createDirectories(workspace.recordedSubMakes());
         // gcc would accept a stale precompiled header. So precompiled headers are kept only for one run of make, during
         // which the sources and the config cannot change.
         Directories.delete(workspace.precompiled());
@@ -70,7 +70,7 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
     void finish(MakeOutput output, BuildRecovery recovery) throws IOException {
         progress.checkStop();
         if (output.failedOnHost()) {
-            throw output.failure(saveLog(output));
+            throw output.toException(saveLog(output));
         }
         workspace.writerLock().release();
         // Delete any symbolic links and special files that the untrusted build has left.
@@ -151,7 +151,7 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
     private List<String> sandboxedCommand(List<String> environment, List<String> program) throws IOException {
         List<String> command = new ArrayList<>(environment);
         command.add("PAGETWIN_PCH=" + workspace.precompiled());
-        command.add("PAGETWIN_STEPS=" + workspace.recordedSteps());
+        command.add("PAGETWIN_STEPS=" + workspace.recordedSubMakes());
         command.add("PAGETWIN_CHANGED=" + String.join(" ", filesWithoutPch));
         command.addAll(List.of("setsid", "-w", "bash", "-c", SUPERVISOR, "kbuild"));
         // flock must come after the supervisor, which would otherwise close the lock's file descriptor.
@@ -173,7 +173,7 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
     Path saveLog(MakeOutput output) throws IOException {
         Path log = workspace
                 .cache()
-                .use(BuildCache.Kind.LOGS, Digest.of(output.text()))
+                .lease(BuildCache.Kind.LOGS, Digest.of(output.text()))
                 .resolve("make.log");
         StateFiles.write(log, output.text());
         return log;

@@ -28,7 +28,7 @@ record Configurator(Make make, ConfigRequest request) {
      */
     List<String> configure(Map<String, String> files, List<String> added) throws IOException {
         List<String> notSetByUser =
-                added.stream().filter(option -> !request.pins(option)).toList();
+                added.stream().filter(option -> !request.isSetByFragment(option)).toList();
         Map<String, String> result = runKconfig(digestsOfRules(files), notSetByUser);
         requireRequestedValues(result);
         return notes(result, added);
@@ -62,7 +62,7 @@ record Configurator(Make make, ConfigRequest request) {
      */
     private Map<String, String> runKconfig(String rules, Collection<String> extra) throws IOException {
         String text = request.text(extra);
-        Path stamp = make.workspace().active().directory().resolve("configured");
+        Path stamp = make.workspace().activeSet().directory().resolve("configured");
         if (!StateFiles.read(stamp).equals(digestOfRun(rules, text))) {
             // A full config is completed with olddefconfig. A fragment is applied on top of allnoconfig.
             Path input = request.full() ? configFile() : make.workspace().fragment();
@@ -93,7 +93,7 @@ record Configurator(Make make, ConfigRequest request) {
         List<String> errors = new ArrayList<>();
         List<String> required = request.required();
         for (String option : overriddenUserOptions(result)) {
-            if (request.pins(option)) {
+            if (request.isSetByFragment(option)) {
 
                 errors.add(request.origin() + ": found " + option + "=" + result.getOrDefault(option, "n")
                         + " after configuring, expected " + request.user().get(option) + "; "

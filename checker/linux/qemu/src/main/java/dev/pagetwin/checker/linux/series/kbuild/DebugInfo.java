@@ -33,14 +33,14 @@ public record DebugInfo(Build kernel, Path directory) {
      *
      * @throws Unsupported if the relinked kernel's code differs from that of {@link #kernel}
      */
-    void keep(Path objects, Snapshot sources) throws IOException {
+    void store(Path objects, Snapshot sources) throws IOException {
         if (!sameCode(kernel.imageBytes(), Files.readAllBytes(objects.resolve(Make.IMAGE)))) {
             throw new Unsupported("--gdb: the compiler makes other code with -g, so gdb would show wrong values;"
                     + " name fewer files with --debug-info");
         }
         Directories.replaceAtomically(directory, to -> {
             for (String path : kernel.inputs()) {
-                if (sources.files().containsKey(path)) {
+                if (sources.digestByPath().containsKey(path)) {
                     Path file = to.resolve("source").resolve(path);
                     Files.createDirectories(Directories.parent(file));
                     Files.writeString(file, sources.read(path).text(), StandardCharsets.ISO_8859_1);

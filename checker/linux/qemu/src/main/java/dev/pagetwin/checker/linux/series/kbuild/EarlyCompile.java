@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.series.kbuild.Jobs.Job;
+import dev.pagetwin.checker.linux.series.kbuild.KernelJobs.KernelJob;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.io.IOException;
@@ -20,12 +20,12 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
      * @throws BadInput if the files compile only without the series
      */
     void compileChanged() throws IOException {
-        Set<String> sources = seriesWorkspace.jobs().changed(series.patched());
-        sources.removeIf(path -> !Jobs.isSource(path));
+        Set<String> sources = seriesWorkspace.jobs().changedFiles(series.patched());
+        sources.removeIf(path -> !KernelJobs.isCOrAssembly(path));
         if (series.patched().equals(series.base()) || seriesWorkspace.hasBaseObjects()) {
             return;
         }
-        Path kernel = seriesWorkspace.kernelDirectory(seriesWorkspace.job(series.patched()));
+        Path kernel = seriesWorkspace.kernelDirectory(seriesWorkspace.jobFor(series.patched()));
         seriesWorkspace.runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), lockedDirectory -> {
             // The early pass is not worth its time if the base will build quickly. The pass is impossible if the base
             // cannot even generate its headers, and the real build of the base will report that error.
@@ -49,7 +49,7 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
             return false;
         }
         Set<String> differingFiles = SourceCopy.differences(seriesWorkspace.baseObjects(), seriesWorkspace.baseJob().sources());
-        return differingFiles.size() <= KernelCompiler.FEW_FILES && differingFiles.stream().allMatch(Jobs::isSource);
+        return differingFiles.size() <= KernelCompiler.FEW_FILES && differingFiles.stream().allMatch(KernelJobs::isCOrAssembly);
     }
 
     private boolean canGenerateBaseHeaders() throws IOException {
@@ -69,8 +69,8 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
 
     /** Compiles some files of a version. With no files, only builds the host tools and generated headers. */
     private void compileOnly(Overlay version, Set<String> sources) throws IOException {
-        seriesWorkspace.useObjects(version);
-        Job job = seriesWorkspace.job(version);
+        seriesWorkspace.activateObjectsFor(version);
+        KernelJob job = seriesWorkspace.jobFor(version);
         Make make = seriesWorkspace.configure(job, job.filesWithoutPch()).make();
         if (sources.isEmpty()) {
             make.prepare();

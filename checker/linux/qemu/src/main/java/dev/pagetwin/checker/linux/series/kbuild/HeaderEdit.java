@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The declarations that one patch changes in a header. {@link CompileTests} uses them to tell which C files the patch
+ * The declarations that one patch changes in a header. {@link MiddlePatchCheck} uses them to tell which C files the patch
  * may break. Changes inside function bodies are ignored, since compiling any file that includes the header tests those.
  *
  * @param declarations the words of each declaration that only one version has
@@ -34,7 +34,7 @@ record HeaderEdit(List<List<String>> declarations) {
      * Whether the edit may break a C file with this text. A changed function can break only files that name it. A
      * changed type, macro or include can break any file.
      */
-    boolean concerns(String text) {
+    boolean mayBreak(String text) {
         return declarations.stream().anyMatch(words -> !isFunction(words) || text.contains(functionName(words)));
     }
 

@@ -30,7 +30,7 @@ import java.util.regex.Pattern;
  * <ol>
  *   <li>It copies the base's objects.
  *   <li>It preprocesses the files that read a changed header, with the old headers and with the new ones.
- *   <li>{@link HeaderUsers} compares the two, and returns the objects whose code and data stay the same.
+ *   <li>{@link HeaderComparison} compares the two, and returns the objects whose code and data stay the same.
  *   <li>Those objects are written back with their new line numbers. They are then newer than the headers, so kbuild
  *       leaves them alone. kbuild still compiles everything else that is out of date.
  * </ol>
@@ -38,7 +38,7 @@ import java.util.regex.Pattern;
  * <p>The set depends only on the base and the headers. It is marked as valid only at the very end, so a killed run
  * leaves nothing to repair.
  */
-record HeaderObjects(SeriesWorkspace seriesWorkspace, Jobs jobs, Workspace workspace) {
+record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace workspace) {
     /**
      * Matches the files whose changes cannot alter the config. Objects are reused only if all changed files match. The
      * reason is that a reused object's .cmd file does not list the config options that the new headers test, so make
@@ -58,7 +58,7 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, Jobs jobs, Workspace works
      * to date.
      */
     Optional<ObjectSet> prepare(ObjectSet base, Overlay version) throws IOException {
-        Set<String> changed = jobs.changed(version);
+        Set<String> changed = jobs.changedFiles(version);
         Map<String, Overlay.Entry> headers = new TreeMap<>();
         for (String path : changed) {
             Overlay.Entry entry = VersionFiles.read(jobs.tree(), version, path);
@@ -96,7 +96,7 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, Jobs jobs, Workspace works
 
     /** Does steps 2 to 4 of the class comment on the active set, and records which objects were reused. */
     private void reuseObjects(Map<String, Overlay.Entry> headers) throws IOException {
-        Jobs.Job baseJob = seriesWorkspace.baseJob();
+        KernelJobs.KernelJob baseJob = seriesWorkspace.baseJob();
         Make make = seriesWorkspace.configure(baseJob, /* filesWithoutPch= */ Set.of()).make();
         Preprocessor basePreprocessor = new Preprocessor(make, workspace.preprocessed(), baseJob.key());
         List<CompileCommand> readers = preprocessReaders(basePreprocessor, headers.keySet());
@@ -104,7 +104,7 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, Jobs jobs, Workspace works
         // Put the base's sources into the workspace, with only the changed headers on top.
         Overlay withHeaders = new Overlay(new TreeMap<>(jobs.series().base().files()));
         withHeaders.files().putAll(headers);
-        new SourceCopy(workspace, make.progress()).sync(jobs.disk().with(withHeaders), /* filesWithoutPch= */ Set.of());
+        new SourceCopy(workspace, make.progress()).sync(jobs.disk().withOverlay(withHeaders), /* filesWithoutPch= */ Set.of());
         ChangedHeaders changed = new ChangedHeaders(this::treePath);
         for (Map.Entry<String, Overlay.Entry> header : headers.entrySet()) {
             changed.add(
@@ -113,9 +113,9 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, Jobs jobs, Workspace works
                     header.getValue().text());
         }
 
-        ObjectSet set = workspace.active();
+        ObjectSet set = workspace.activeSet();
         Preprocessor patchedPreprocessor = new Preprocessor(make, set.directory().resolve("preprocessed"), /* version= */ "");
-        HeaderUsers comparison = new HeaderUsers(basePreprocessor, patchedPreprocessor, changed);
+        HeaderComparison comparison = new HeaderComparison(basePreprocessor, patchedPreprocessor, changed);
         Map<String, byte[]> reusable = comparison.findReusable(readers);
         Directories.delete(patchedPreprocessor.directory());
         for (Map.Entry<String, byte[]> object : reusable.entrySet()) {
@@ -123,7 +123,7 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, Jobs jobs, Workspace works
             Files.write(workspace.objects().resolve(object.getKey()), object.getValue());
         }
         set.set(State.REUSED, String.join("\n", reusable.keySet()));
-        set.set(State.REASONS, String.join("\n", comparison.reasons()));
+        set.set(State.REASONS, String.join("\n", comparison.reasonsToCompile()));
     }
 
     /**

@@ -30,7 +30,7 @@ public final class HostTools {
      *
      * @throws BadInput if a tool does not work
      */
-    static Sandbox addTo(Sandbox sandbox, Path scratch) {
+    static Sandbox checkAndAddTo(Sandbox sandbox, Path scratch) {
         Sandbox withTools = visibleIn(sandbox);
         Directories.withTemporary(scratch, directory -> {
             Subprocess.Result result = new Subprocess(

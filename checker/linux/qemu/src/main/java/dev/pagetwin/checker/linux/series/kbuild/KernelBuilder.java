@@ -38,7 +38,7 @@ public final class KernelBuilder implements AutoCloseable {
     private final BuildCache cache;
     private final Toolchain tools;
     private final BuildProgress progress;
-    private final long cacheLimit = BuildCache.limit(Subprocess.getenv(BuildCache.LIMIT));
+    private final long cacheLimit = BuildCache.parseLimit(Subprocess.getenv(BuildCache.LIMIT_VARIABLE));
     /** The builds of the series that was last asked for. */
     private @Nullable SeriesBuilds lastSeriesBuilds;
 
@@ -65,7 +65,7 @@ public final class KernelBuilder implements AutoCloseable {
 
     /** Whether a path of a tree is a source, and not made by a build, an editor or a check. */
     public static boolean isSource(Path tree, String path) {
-        return !SourceFilter.isProduct(path, other -> Files.exists(tree.resolve(other)));
+        return !SourceFilter.isGenerated(path, other -> Files.exists(tree.resolve(other)));
     }
 
     /**
@@ -116,7 +116,7 @@ public final class KernelBuilder implements AutoCloseable {
 
     /**
      * Checks that the tree compiles after each patch but the last. Only the syntax of the files that a patch may have
-     * broken is checked; {@link CompileTests} explains how they are chosen.
+     * broken is checked; {@link MiddlePatchCheck} explains how they are chosen.
      *
      * @throws BadInput if the cache cannot be written
      * @throws Unsupported if the build was stopped, or failed because of the host
@@ -124,7 +124,7 @@ public final class KernelBuilder implements AutoCloseable {
     public List<MiddlePatch> middlePatches(Series series, Build base, Build patched) {
         return translatingErrors(() -> {
             SeriesWorkspace workspace = builds(series).seriesWorkspace();
-            return new CompileTests(workspace, workspace.jobs(), cache).middlePatches(base, patched);
+            return new MiddlePatchCheck(workspace, workspace.jobs(), cache).middlePatches(base, patched);
         });
     }
 

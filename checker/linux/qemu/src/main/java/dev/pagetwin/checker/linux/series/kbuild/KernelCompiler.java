@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
-import dev.pagetwin.checker.linux.series.kbuild.Jobs.Job;
+import dev.pagetwin.checker.linux.series.kbuild.KernelJobs.KernelJob;
 import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet.State;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -49,14 +49,14 @@ final class KernelCompiler {
     }
 
     /** Builds a kernel from the active objects and caches it. Returns the number of files compiled. */
-    int compile(Job job) throws IOException {
+    int compile(KernelJob job) throws IOException {
         try {
-            boolean lastBuildCompleted = workspace.active().hasCompleteBuild();
-            SeriesWorkspace.Configured version = seriesWorkspace.configure(job, job.filesWithoutPch());
+            boolean lastBuildCompleted = workspace.activeSet().hasCompleteBuild();
+            SeriesWorkspace.ConfiguredVersion version = seriesWorkspace.configure(job, job.filesWithoutPch());
             Set<String> edited = version.edited();
             boolean isRelinkEnough = lastBuildCompleted && version.hasSameBuildRules() && canRelink(edited);
             int compiled = isRelinkEnough ? version.make().relink(edited) : buildImage(job, version.make());
-            workspace.active().set(State.BUILT, job.key());
+            workspace.activeSet().set(State.BUILT, job.key());
             // An intact kernel in the cache is not replaced, as another run may be booting it.
             if (!CachedKernel.isIntact(seriesWorkspace.kernelDirectory(job))) {
                 workspace.cache().publish(
@@ -89,7 +89,7 @@ final class KernelCompiler {
             return false;
         }
         Set<String> mustBeLeftOut = new TreeSet<>(edited);
-        mustBeLeftOut.removeIf(path -> Jobs.isOnlyCompiled(path) && hasObject(path));
+        mustBeLeftOut.removeIf(path -> KernelJobs.isNeverRunOnHost(path) && hasObject(path));
         if (mustBeLeftOut.isEmpty()) {
             return true;
         }
@@ -107,19 +107,19 @@ final class KernelCompiler {
      * {@link #likelyBrokenFiles}, so that an error shows early. That pass is skipped if {@link HeaderObjects} has found
      * that only a few objects need compiling.
      */
-    private int buildImage(Job job, Make make) throws IOException {
+    private int buildImage(KernelJob job, Make make) throws IOException {
         // HeaderObjects writes a line "STEM.o: REASON" for each object that a changed header affects. Take the stems.
         // There are no lines if HeaderObjects did not prepare the active set.
         List<String> objectsToCompile = workspace
-                .active()
+                .activeSet()
                 .get(State.REASONS)
                 .lines()
                 .map(line -> line.split("\\.o: ")[0])
                 .toList();
         if (objectsToCompile.isEmpty() || objectsToCompile.size() > FEW_FILES) {
-            return make.image(likelyBrokenFiles(job));
+            return make.buildImage(likelyBrokenFiles(job));
         }
-        return make.imageInOnePass(objectsToCompile);
+        return make.buildImageInOnePass(objectsToCompile);
     }
 
     /**
@@ -127,7 +127,7 @@ final class KernelCompiler {
      * which the base has failed to compile. For the base itself, these are some of the files that differ from the
      * workspace's previous tree.
      */
-    private Set<String> likelyBrokenFiles(Job job) {
+    private Set<String> likelyBrokenFiles(KernelJob job) {
         Set<String> suspects = new TreeSet<>(job.filesWithoutPch());
         CompileError broken = errorInBase;
         if (broken != null) {
@@ -141,6 +141,6 @@ final class KernelCompiler {
     /** Whether a path is a C or assembly file, and the active set has its object file. */
     boolean hasObject(String path) {
         String object = path.replaceFirst("[cS]$", "o");
-        return Jobs.isSource(path) && Files.exists(workspace.objects().resolve(object));
+        return KernelJobs.isCOrAssembly(path) && Files.exists(workspace.objects().resolve(object));
     }
 }

@@ -36,7 +36,7 @@ record LayoutScript(Workspace workspace, Toolchain tools, Make make) {
         // The script caches its work at this path. The path is among the recorded sub-makes, so the next whole make
         // deletes it too.
         Path scriptCache =
-                Files.createDirectories(workspace.recordedSteps()).resolve("layout-" + Digest.of(sourceText()));
+                Files.createDirectories(workspace.recordedSubMakes()).resolve("layout-" + Digest.of(sourceText()));
         // The prefix makes the script hold the writer lock, so that a later build can wait for it if pagetwin is
         // killed. After it comes "bash -c SCRIPT NAME ARGUMENTS".
         List<String> command = new ArrayList<>(workspace.writerLock().commandPrefix());
@@ -54,7 +54,7 @@ record LayoutScript(Workspace workspace, Toolchain tools, Make make) {
                         workspace.objects(),
                         make.compilerWrapper(),
                         workspace.writerLock().file())
-                .writing(workspace.recordedSteps());
+                .writing(workspace.recordedSubMakes());
         Subprocess.Result result = new Subprocess(sandbox.wrap(command))
                 .in(workspace.objects())
                 .run(workspace.directory(), Duration.ofMinutes(10));

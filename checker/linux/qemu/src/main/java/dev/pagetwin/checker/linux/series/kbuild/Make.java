@@ -61,7 +61,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     private static final List<String> NO_ENVIRONMENT = List.of();
 
     /** The variables and scripts by which pagetwin affects the objects. They are part of the cache's keys. */
-    static String recipe() {
+    static String variablesAndScripts() {
         return VARIABLES + RESOURCES.stream().map(Make::resource).collect(Collectors.joining());
     }
 
@@ -105,7 +105,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
 
     /** Deletes the directory in which the script {@code sub-make} records the sub-makes. */
     private void discardRecordedSubMakes() throws IOException {
-        workspace.cache().discard(workspace.recordedSteps());
+        workspace.cache().discard(workspace.recordedSubMakes());
     }
 
     /**
@@ -122,7 +122,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
         // Replayed sub-makes generate no headers, which can cause a false error. So after an error, a whole make
         // decides.
         MakeOutput output = replayed == null || replayed.hasError() ? wholeMake(environment, phase) : replayed;
-        Set<String> parsedFiles = Set.copyOf(output.endedWith(MakeOutput.PARSED));
+        Set<String> parsedFiles = Set.copyOf(output.objectsWithExitStatus(MakeOutput.PARSED));
         return parsedFiles.size();
     }
 
@@ -134,9 +134,9 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
         MakeOutput output =
                 runner().run(NO_ENVIRONMENT, replayCommand("--relink", edited), "compiling the changed files");
         if (output.status() == NOT_RECORDED) {
-            return image(edited);
+            return buildImage(edited);
         }
-        return requireNoError(output).started().size();
+        return requireNoError(output).startedObjects().size();
     }
 
     /**
@@ -146,39 +146,39 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
      * @throws CompileError if the sources give no kernel
      * @throws Unsupported if the build was interrupted, or failed because of the host
      */
-    int image(Set<String> compiledFirst) throws IOException {
+    int buildImage(Set<String> compiledFirst) throws IOException {
         MakeOutput output = compileOnly(compiledFirst);
-        List<String> skipped = output.endedWith(MakeOutput.SKIPPED);
+        List<String> skipped = output.objectsWithExitStatus(MakeOutput.SKIPPED);
         // make reports a skipped file as started too.
-        int compiled = output.started().size() - skipped.size();
+        int compiled = output.startedObjects().size() - skipped.size();
         // Status 0 means that the first pass skipped nothing and has linked the kernel. Otherwise a second pass
         // compiles the skipped files.
         if (output.status() != 0) {
             output = makeImage(skipped);
-            compiled += output.started().size();
+            compiled += output.startedObjects().size();
         }
         requireKernel(output);
         return compiled;
     }
 
     /**
-     * Builds the Image as {@link #image} does, but without the first pass.
+     * Builds the Image as {@link #buildImage} does, but without the first pass.
      *
      * @param outdated the paths of the objects that need compiling, without {@code .o}. They serve only to estimate the
      *     remaining time
      */
-    int imageInOnePass(List<String> outdated) throws IOException {
+    int buildImageInOnePass(List<String> outdated) throws IOException {
         discardRecordedSubMakes();
         MakeOutput output = makeImage(outdated);
         requireKernel(output);
-        return output.started().size();
+        return output.startedObjects().size();
     }
 
     /** Runs {@code make Image}, with a time estimate for the {@code outdated} objects. */
     private MakeOutput makeImage(List<String> outdated) throws IOException {
-        Consumer<List<String>> updateEstimate = progress.compiling(workspace.source(), outdated);
+        Consumer<List<String>> updateEstimate = progress.startEstimate(workspace.source(), outdated);
         return requireNoError(
-                runner().run(NO_ENVIRONMENT, makeCommand("Image"), outputSoFar -> updateEstimate.accept(outputSoFar.started())));
+                runner().run(NO_ENVIRONMENT, makeCommand("Image"), outputSoFar -> updateEstimate.accept(outputSoFar.startedObjects())));
     }
 
     /** Throws a {@link CompileError} unless make has succeeded and has left both the Image and vmlinux. */
@@ -195,7 +195,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     }
 
     /** Runs one-line shell commands in parallel, in the object directory. The status is 0 if all succeed. */
-    MakeOutput runAll(List<String> commands, String phase) throws IOException {
+    MakeOutput runInParallel(List<String> commands, String phase) throws IOException {
         if (commands.isEmpty()) {
             return new MakeOutput("", /* status= */ 0);
         }
@@ -203,7 +203,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
         List<String> program = inObjectDirectory();
         // xargs gives each line of the list to a shell of its own.
         program.addAll(
-                List.of("xargs", "-a", list.toString(), "-d", "\\n", "-n1", "-P" + BuildProgress.JOBS, "sh", "-c"));
+                List.of("xargs", "-a", list.toString(), "-d", "\\n", "-n1", "-P" + BuildProgress.PARALLEL_JOBS, "sh", "-c"));
         MakeOutput output = runner().run(NO_ENVIRONMENT, program, phase);
         Files.delete(list);
         return output;
@@ -216,12 +216,12 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     void addDebugInfo(List<String> files) throws IOException {
         List<String> program = inObjectDirectory();
         // The form is "bash -c SCRIPT NAME ARGUMENTS". The arguments are the number of parallel jobs, and the files.
-        program.addAll(List.of("bash", "-c", resource("debug-info"), "debug-info", "" + BuildProgress.JOBS));
+        program.addAll(List.of("bash", "-c", resource("debug-info"), "debug-info", "" + BuildProgress.PARALLEL_JOBS));
         program.addAll(files);
         List<String> withoutSuffix =
                 files.stream().map(file -> file.replaceFirst("\\.c$", "")).toList();
-        Consumer<List<String>> updateEstimate = progress.compiling(workspace.source(), withoutSuffix);
-        MakeOutput output = runner().run(NO_ENVIRONMENT, program, outputSoFar -> updateEstimate.accept(outputSoFar.started()));
+        Consumer<List<String>> updateEstimate = progress.startEstimate(workspace.source(), withoutSuffix);
+        MakeOutput output = runner().run(NO_ENVIRONMENT, program, outputSoFar -> updateEstimate.accept(outputSoFar.startedObjects()));
         if (output.status() != 0) {
             throw new Unsupported("--gdb: cannot add debug information; see " + runner().saveLog(output));
         }
@@ -241,7 +241,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
 
     /** Returns the command line that runs make with these targets and options. */
     private List<String> makeCommand(String... arguments) {
-        List<String> make = new ArrayList<>(List.of("make", "-j" + BuildProgress.JOBS, "--no-print-directory"));
+        List<String> make = new ArrayList<>(List.of("make", "-j" + BuildProgress.PARALLEL_JOBS, "--no-print-directory"));
         make.addAll(List.of("O=" + workspace.objects(), "MAKE=" + subMake()));
         make.addAll(tools.kbuildVariables());
         make.addAll(List.of("CC=" + compilerWrapper() + " " + tools.compiler(), "COMPILER_FLAGS=" + tools.flags()));
@@ -272,7 +272,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     /** Returns the output if it has no real error. Otherwise saves it as a log, and throws that error. */
     private MakeOutput requireNoError(MakeOutput output) throws IOException {
         if (output.hasError()) {
-            throw output.failure(runner().saveLog(output));
+            throw output.toException(runner().saveLog(output));
         }
         return output;
     }

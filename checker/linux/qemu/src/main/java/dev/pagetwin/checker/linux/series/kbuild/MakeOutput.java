@@ -55,12 +55,12 @@ record MakeOutput(String text, int status) {
     private static final int CONTEXT_LINES = 10;
 
     /** The objects that make began, without the suffix. */
-    List<String> started() {
+    List<String> startedObjects() {
         return groups(STARTED);
     }
 
     /** Returns the objects whose compiler exited with the status {@code code}, as paths without the suffix. */
-    List<String> endedWith(int code) {
+    List<String> objectsWithExitStatus(int code) {
         return groups(Pattern.compile("(?m)^make.*[ \\[](\\S+)\\.o] Error " + code + "$"));
     }
 
@@ -77,7 +77,7 @@ record MakeOutput(String text, int status) {
             return false;
         }
         boolean stoppedOnPurpose =
-                !endedWith(SKIPPED).isEmpty() || !endedWith(PARSED).isEmpty();
+                !objectsWithExitStatus(SKIPPED).isEmpty() || !objectsWithExitStatus(PARSED).isEmpty();
         return failedOnHost() || SOURCE_ERROR.matcher(text).find() || !stoppedOnPurpose;
     }
 
@@ -93,7 +93,7 @@ record MakeOutput(String text, int status) {
      *
      * @param log the file in which the user finds the whole output
      */
-    RuntimeException failure(Path log) {
+    RuntimeException toException(Path log) {
         if (failedOnHost()) {
             Matcher host = HOST_ERROR.matcher(text);
             String cause = host.find()
@@ -106,15 +106,15 @@ record MakeOutput(String text, int status) {
         String reason = tool.find() ? " without " + tool.group(1) + ", which is not installed" : "";
         Set<String> sources = new TreeSet<>();
         // make names only the object, whose source may be a C or an assembly file.
-        endedWith(FAILED).forEach(stem -> sources.addAll(List.of(stem + ".c", stem + ".S")));
-        return new CompileError(reason, log, errors(), sources);
+        objectsWithExitStatus(FAILED).forEach(stem -> sources.addAll(List.of(stem + ".c", stem + ".S")));
+        return new CompileError(reason, log, errorLines(), sources);
     }
 
     /**
      * Returns the lines to show: they start a few lines before the first error. After {@link #ENOUGH_LINES} lines, they
      * end where the next error begins.
      */
-    private List<String> errors() {
+    private List<String> errorLines() {
         List<String> lines =
                 text.lines().filter(CHATTER.asMatchPredicate().negate()).toList();
         int[] errorIndexes = IntStream.range(0, lines.size())

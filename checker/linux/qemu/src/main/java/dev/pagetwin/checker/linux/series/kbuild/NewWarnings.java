@@ -28,8 +28,8 @@ record NewWarnings(SeriesWorkspace workspace, BuildCache cache) {
         if (!sources.isEmpty()) {
             // The base was compiled with a precompiled header and other flags, which can hide a warning. So compile
             // these files of the base exactly as kbuild would, before the series is blamed.
-            Path result = cache.result(Digest.of(base.directory().toString(), sources.toString()));
-            workspace.inScratch(() -> Files.exists(result), locked -> StateFiles.write(result, warningsOfBase(sources)));
+            Path result = cache.leaseResultFile(Digest.of(base.directory().toString(), sources.toString()));
+            workspace.runOnScratchObjects(() -> Files.exists(result), locked -> StateFiles.write(result, warningsOfBase(sources)));
             before.addAll(Warning.read(result));
         }
         return Warning.added(before, after);

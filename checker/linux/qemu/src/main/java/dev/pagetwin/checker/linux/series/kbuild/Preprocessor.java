@@ -18,16 +18,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Runs {@code gcc -E} on the sources that are in the workspace, and caches the output for {@link HeaderUsers}.
+ * Runs {@code gcc -E} on the sources that are in the workspace, and caches the output for {@link HeaderComparison}.
  *
  * <p>The {@link CommonHeaders} would be most of each file's output. They come in a few <em>variants</em>. Each variant
  * is preprocessed only once, which gives its code and the list of its macros. A file that uses the variant is then
  * preprocessed with only those macros in place of the headers, so that its output has only its own part.
  *
  * @param directory holds {@code KEY.i} and {@code KEY.err} for each run of gcc; an existing output is not made again
- * @param version the key of the sources and the config
+ * @param versionKey the key of the sources and the config
  */
-record Preprocessor(Make make, Path directory, String version) {
+record Preprocessor(Make make, Path directory, String versionKey) {
     /** Where gcc writes, in the object directory. Complete files are then moved into the cache. */
     private static final String UNFINISHED = ".preprocessing/";
 
@@ -37,10 +37,10 @@ record Preprocessor(Make make, Path directory, String version) {
     private static final Pattern WARNING = Pattern.compile("warning: .*");
 
     /** The output of gcc. The warnings are without their positions. */
-    record Printed(String code, List<String> warnings) {}
+    record PreprocessorOutput(String code, List<String> warnings) {}
 
     private String key(CommonHeaders common) {
-        return Digest.of(version, common.toString());
+        return Digest.of(versionKey, common.toString());
     }
 
     /** Returns the distinct variants of the common headers that these commands use. */
@@ -76,7 +76,7 @@ record Preprocessor(Make make, Path directory, String version) {
                 precompile.add(common.compiler() + OPTIONS + " -w " + UNFINISHED + macroHeader(common));
             }
         }
-        make.runAll(precompile, "reading the common headers");
+        make.runInParallel(precompile, "reading the common headers");
         List<String> shellCommands = new ArrayList<>();
         for (CompileCommand command : uncached) {
             CommonHeaders common = command.common();
@@ -113,7 +113,7 @@ record Preprocessor(Make make, Path directory, String version) {
      */
     private void runAndCacheOutputs(List<String> shellCommands, String phase) throws IOException {
         Path unfinishedDirectory = createUnfinishedDirectory();
-        make.runAll(shellCommands, phase);
+        make.runInParallel(shellCommands, phase);
         Files.createDirectories(directory);
         for (String suffix : List.of(".err", ".i")) {
             for (Path file : Directories.files(unfinishedDirectory)) {
@@ -149,11 +149,11 @@ record Preprocessor(Make make, Path directory, String version) {
         }
     }
 
-    Printed read(CompileCommand command) throws MustCompile {
+    PreprocessorOutput read(CompileCommand command) throws MustCompile {
         return read(command.key());
     }
 
-    Printed read(CommonHeaders common) throws MustCompile {
+    PreprocessorOutput read(CommonHeaders common) throws MustCompile {
         return read(key(common));
     }
 
@@ -162,13 +162,13 @@ record Preprocessor(Make make, Path directory, String version) {
         return read(key(common) + ".macros").code();
     }
 
-    private Printed read(String key) throws MustCompile {
+    private PreprocessorOutput read(String key) throws MustCompile {
         // A crash of the host can leave an empty file.
         if (cachedOutput(key).toFile().length() == 0) {
             throw new MustCompile("the preprocessor fails");
         }
         Matcher warnings = WARNING.matcher(Directories.text(directory.resolve(key + ".err")));
-        return new Printed(
+        return new PreprocessorOutput(
                 Directories.text(cachedOutput(key)),
                 warnings.results().map(warning -> warning.group()).toList());
     }

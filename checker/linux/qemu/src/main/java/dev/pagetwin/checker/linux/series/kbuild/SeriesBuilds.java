@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.series.kbuild;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
-import dev.pagetwin.checker.linux.series.kbuild.Jobs.Job;
+import dev.pagetwin.checker.linux.series.kbuild.KernelJobs.KernelJob;
 import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
 import dev.pagetwin.checker.linux.series.kbuild.files.VersionFiles;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
  * series) or the tree after one of the patches. To build a version:
  *
  * <ol>
- *   <li>{@link Jobs} computes its cache key. A kernel that is already cached is returned at once.
+ *   <li>{@link KernelJobs} computes its cache key. A kernel that is already cached is returned at once.
  *   <li>{@link SeriesWorkspace} locks the workspace, and activates a suitable set of object files. A patched version
  *       starts from a copy of the base's objects, so the base is built first.
  *   <li>{@link KernelCompiler} compiles what is out of date, and stores the kernel in the cache.
@@ -49,26 +49,26 @@ final class SeriesBuilds {
         this.progress = progress;
         this.series = series;
         String release = readRelease(tree, series.base());
-        workspace = new Workspace(cache, cache.use(BuildCache.Kind.WORKSPACES, release));
+        workspace = new Workspace(cache, cache.lease(BuildCache.Kind.WORKSPACES, release));
         if (!cache.root().toString().matches(Toolchain.KBUILD_PATH)) {
             throw new BadInput(
                     cache.root() + ": kbuild does not accept a space or special character in a path; use --cache");
         }
-        progress.phase("reading the tree");
+        progress.reportPhase("reading the tree");
         // The linker is asked for its version in an empty directory.
         Path empty = Files.createDirectories(cache.root().resolve("empty"));
         // Objects are reused only with the same compiler, linker, options and wrapper scripts.
         String toolsDigest = Digest.of(
-                Make.recipe(),
+                Make.variablesAndScripts(),
                 tools.compiler() + tools.flags() + tools.kbuildVariables(),
                 tools.version(),
                 tools.run(empty, "ld", "--version").orThrow("the toolchain does not run: "));
         // List the user's tree as it is on disk. The INDEXES entry remembers the digests of its files between runs.
-        Snapshot disk = new Snapshot(tree, cache.use(BuildCache.Kind.INDEXES, Digest.of(tree.toString())), progress);
+        Snapshot disk = new Snapshot(tree, cache.lease(BuildCache.Kind.INDEXES, Digest.of(tree.toString())), progress);
         // A kernel's cache key also covers the scripts that extract its struct layouts, and the user's config options.
         // Two lists of options can give the same .config, but different notes or errors.
         String otherKeyInputs = toolsDigest + LayoutScript.sourceText() + config.user();
-        Jobs jobs = new Jobs(tree, disk, release, series, config, otherKeyInputs);
+        KernelJobs jobs = new KernelJobs(tree, disk, release, series, config, otherKeyInputs);
         seriesWorkspace = new SeriesWorkspace(workspace, jobs, tools, toolsDigest, progress);
         compiler = new KernelCompiler(seriesWorkspace, tools, progress);
     }
@@ -103,7 +103,7 @@ final class SeriesBuilds {
 
     /** Returns the kernel of a version, from the cache if possible. */
     Build build(Overlay version) throws IOException {
-        Job job = seriesWorkspace.job(version);
+        KernelJob job = seriesWorkspace.jobFor(version);
         Path kernel = seriesWorkspace.kernelDirectory(job);
         AtomicInteger compiledFiles = new AtomicInteger();
         seriesWorkspace.runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), lockedDirectory -> {
@@ -119,21 +119,21 @@ final class SeriesBuilds {
      */
     DebugInfo debugInfo(List<Path> paths) throws IOException {
         Build kernel = build(series.patched());
-        Job job = seriesWorkspace.job(series.patched());
+        KernelJob job = seriesWorkspace.jobFor(series.patched());
         List<String> files = findCFiles(kernel, paths);
         DebugInfo info =
-                new DebugInfo(kernel, cache.use(BuildCache.Kind.RESULTS, Digest.of(job.key(), "debug " + files)));
+                new DebugInfo(kernel, cache.lease(BuildCache.Kind.RESULTS, Digest.of(job.key(), "debug " + files)));
         seriesWorkspace.runLockedUnlessCached(() -> Files.exists(info.directory()), lockedDirectory -> {
             updateBaseAndUseObjects(series.patched());
-            boolean objectsAreUpToDate = workspace.active().lastBuiltKey().equals(job.key());
+            boolean objectsAreUpToDate = workspace.activeSet().lastBuiltKey().equals(job.key());
             if (!objectsAreUpToDate) {
                 compiler.compile(job);
             }
-            workspace.useScratch(workspace.active());
+            workspace.useScratch(workspace.activeSet());
             Make make = seriesWorkspace.configure(job, job.filesWithoutPch()).make();
             make.addDebugInfo(files.stream().filter(compiler::hasObject).toList());
             // Store the relinked vmlinux and the sources in the cache.
-            info.keep(workspace.objects(), job.sources());
+            info.store(workspace.objects(), job.sources());
         });
         return info;
     }
@@ -165,13 +165,13 @@ final class SeriesBuilds {
         if (!version.equals(series.base()) && !compiler.isBaseBroken() && !seriesWorkspace.hasBaseObjects()) {
             rebuildBase();
         }
-        seriesWorkspace.useObjects(version);
+        seriesWorkspace.activateObjectsFor(version);
     }
 
     /** Brings the base's objects up to date, as far as the base compiles. */
     private void rebuildBase() throws IOException {
         try {
-            seriesWorkspace.useObjects(series.base());
+            seriesWorkspace.activateObjectsFor(series.base());
             compiler.compile(seriesWorkspace.baseJob());
         } catch (BadInput e) {
             // The series may fix the error, so its build goes on, unless the user has asked to stop.

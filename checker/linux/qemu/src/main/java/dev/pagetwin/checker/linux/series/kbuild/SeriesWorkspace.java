@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.series.kbuild;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
-import dev.pagetwin.checker.linux.series.kbuild.Jobs.Job;
+import dev.pagetwin.checker.linux.series.kbuild.KernelJobs.KernelJob;
 import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet;
 import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>{@link #runLockedUnlessCached} takes the workspace's lock.
- *   <li>{@link #useObjects} activates the set of object files on which make is to work.
+ *   <li>{@link #activateObjectsFor} activates the set of object files on which make is to work.
  *   <li>{@link #configure} puts the version's sources and config in place.
  * </ol>
  *
@@ -31,7 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class SeriesWorkspace {
     private final Workspace workspace;
-    private final Jobs jobs;
+    private final KernelJobs jobs;
     private final Toolchain tools;
 
     /** A digest of the compiler, the linker and their options. Objects are reused only if it is the same. */
@@ -40,9 +40,9 @@ final class SeriesWorkspace {
     private final BuildProgress progress;
 
     /** The job that builds the base. */
-    private final Job base;
+    private final KernelJob base;
 
-    /** A digest of all code that a build of this series may run on the host; see {@link Jobs#hostCodeDigest}. */
+    /** A digest of all code that a build of this series may run on the host; see {@link KernelJobs#hostCodeDigest}. */
     private final String hostCodeDigest;
 
     private final Set<String> editedInBase = new TreeSet<>();
@@ -59,16 +59,16 @@ final class SeriesWorkspace {
      * @param hasSameBuildRules whether .config is unchanged since that last use and no file was deleted, so that the
      *     kernel consists of the same objects
      */
-    record Configured(Make make, List<String> notes, Set<String> edited, boolean hasSameBuildRules) {}
+    record ConfiguredVersion(Make make, List<String> notes, Set<String> edited, boolean hasSameBuildRules) {}
 
-    SeriesWorkspace(Workspace workspace, Jobs jobs, Toolchain tools, String toolsDigest, BuildProgress progress)
+    SeriesWorkspace(Workspace workspace, KernelJobs jobs, Toolchain tools, String toolsDigest, BuildProgress progress)
             throws IOException {
         this.workspace = workspace;
         this.jobs = jobs;
         this.tools = tools;
         this.toolsDigest = toolsDigest;
         this.progress = progress;
-        this.base = jobs.of(jobs.series().base(), Jobs.NO_SERIES_CODE);
+        this.base = jobs.jobFor(jobs.series().base(), KernelJobs.NO_SERIES_CODE);
         this.hostCodeDigest = jobs.hostCodeDigest(base);
     }
 
@@ -76,11 +76,11 @@ final class SeriesWorkspace {
         return workspace;
     }
 
-    Jobs jobs() {
+    KernelJobs jobs() {
         return jobs;
     }
 
-    Job baseJob() {
+    KernelJob baseJob() {
         return base;
     }
 
@@ -90,13 +90,13 @@ final class SeriesWorkspace {
     }
 
     /** Returns the description of a version's build: its sources, its config and its cache key. */
-    Job job(Overlay version) throws IOException {
-        return version.equals(jobs.series().base()) ? base : jobs.of(version, hostCodeDigest);
+    KernelJob jobFor(Overlay version) throws IOException {
+        return version.equals(jobs.series().base()) ? base : jobs.jobFor(version, hostCodeDigest);
     }
 
     /** Returns the cache directory of a job's kernel. The workspace's lock also guards this directory. */
-    Path kernelDirectory(Job job) throws IOException {
-        return workspace.cache().use(BuildCache.Kind.KERNELS, jobs.release() + "-" + job.key());
+    Path kernelDirectory(KernelJob job) throws IOException {
+        return workspace.cache().lease(BuildCache.Kind.KERNELS, jobs.release() + "-" + job.key());
     }
 
     /**
@@ -115,10 +115,10 @@ final class SeriesWorkspace {
             }
         };
         while (!isCached.getAsBoolean()) {
-            if (workspace.cache().tryLocked(workspace.directory(), ifStillNeeded)) {
+            if (workspace.cache().tryRunLocked(workspace.directory(), ifStillNeeded)) {
                 return;
             }
-            progress.phase("waiting for another build");
+            progress.reportPhase("waiting for another build");
             BuildProgress.pause();
         }
     }
@@ -126,7 +126,7 @@ final class SeriesWorkspace {
     /**
      * Does some work on a throwaway copy of the base's objects, unless {@code isCached} says that its result exists.
      */
-    void inScratch(BooleanSupplier isCached, Directories.Work work) throws IOException {
+    void runOnScratchObjects(BooleanSupplier isCached, Directories.Work work) throws IOException {
         runLockedUnlessCached(isCached, lockedDirectory -> {
             // Check the host's tools first, so that a missing tool is not reported as a problem of a patch.
             checkHostTools();
@@ -141,8 +141,8 @@ final class SeriesWorkspace {
      * <p>If the version changes a header, make would compile every file that includes the header. To save that time,
      * {@link HeaderObjects} prepares a set in which the objects that the change cannot affect are marked as up to date.
      */
-    void useObjects(Overlay version) throws IOException {
-        progress.phase("copying objects");
+    void activateObjectsFor(Overlay version) throws IOException {
+        progress.reportPhase("copying objects");
         if (version.equals(jobs.series().base())) {
             workspace.useBase(toolsDigest, baseConfigText());
             return;
@@ -153,10 +153,10 @@ final class SeriesWorkspace {
         if (adaptedToHeaders.isPresent()) {
             // Which objects are reused depends on this version's headers, so the set's key must cover them. The
             // digests of the host code do, because a host program may include any header.
-            String key = Digest.of(hostCodeDigest, jobs.executed(version).toString());
-            workspace.useSeries(adaptedToHeaders.get(), key, jobs.changed(version));
+            String key = Digest.of(hostCodeDigest, jobs.digestsOfHostCode(version).toString());
+            workspace.useSeries(adaptedToHeaders.get(), key, jobs.changedFiles(version));
         } else {
-            workspace.useSeries(baseObjects(), hostCodeDigest, jobs.changed(version));
+            workspace.useSeries(baseObjects(), hostCodeDigest, jobs.changedFiles(version));
         }
     }
 
@@ -164,7 +164,7 @@ final class SeriesWorkspace {
      * Returns the workspace's object set for these tools and the base's config. It may hold the build of an older base.
      */
     ObjectSet baseObjects() {
-        return workspace.base(toolsDigest, baseConfigText());
+        return workspace.baseSet(toolsDigest, baseConfigText());
     }
 
     /** Whether the workspace has a complete build of exactly this base. */
@@ -174,7 +174,7 @@ final class SeriesWorkspace {
 
     /** Returns the text of the config options that the base requests from Kconfig. */
     private String baseConfigText() {
-        return base.config().text(base.added());
+        return base.config().text(base.addedOptions());
     }
 
     /**
@@ -182,27 +182,27 @@ final class SeriesWorkspace {
      *
      * @param filesWithoutPch the C files that are compiled exactly as kbuild asks, without the precompiled header
      */
-    Configured configure(Job job, Set<String> filesWithoutPch) throws IOException {
+    ConfiguredVersion configure(KernelJob job, Set<String> filesWithoutPch) throws IOException {
         Make make = new Make(workspace, checkHostTools(), filesWithoutPch, progress);
         StateFiles.write(workspace.directory().resolve("description"), "workspace, last used for " + job.name());
-        progress.phase("copying sources");
+        progress.reportPhase("copying sources");
         Set<String> edited = new SourceCopy(workspace, progress).sync(job.sources(), filesWithoutPch);
         if (job == base) {
             // Another base may have far more or fewer files, so the cache must measure the workspace again.
-            workspace.cache().resized(workspace.directory());
+            workspace.cache().forgetSize(workspace.directory());
             editedInBase.addAll(edited);
         }
         Path config = workspace.config();
         String configBefore = StateFiles.read(config);
         List<String> notes =
-                new Configurator(make, job.config()).configure(job.sources().files(), job.added());
+                new Configurator(make, job.config()).configure(job.sources().digestByPath(), job.addedOptions());
         boolean hasSameBuildRules = configBefore.equals(StateFiles.read(config)) && deletesNoFile(job, edited);
-        return new Configured(make, notes, edited, hasSameBuildRules);
+        return new ConfiguredVersion(make, notes, edited, hasSameBuildRules);
     }
 
     /** Whether all edited files still exist in a job's sources. */
-    private static boolean deletesNoFile(Job job, Set<String> edited) throws IOException {
-        return job.sources().files().keySet().containsAll(edited);
+    private static boolean deletesNoFile(KernelJob job, Set<String> edited) throws IOException {
+        return job.sources().digestByPath().keySet().containsAll(edited);
     }
 
     /**
@@ -212,7 +212,7 @@ final class SeriesWorkspace {
     private Toolchain checkHostTools() {
         Toolchain checked = hostTools;
         if (checked == null) {
-            checked = tools.withSandbox(HostTools.addTo(tools.sandbox(), workspace.directory()));
+            checked = tools.withSandbox(HostTools.checkAndAddTo(tools.sandbox(), workspace.directory()));
             hostTools = checked;
         }
         return checked;

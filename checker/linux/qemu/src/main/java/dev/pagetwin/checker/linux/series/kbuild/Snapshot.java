@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Overlay}, which holds the files that a patch series changes, adds or deletes. The digest of a snapshot is the main
  * part of a kernel's cache key. The user's tree is never written.
  *
- * <p>The constructor makes the snapshot of the tree as it is on disk. {@link #with} derives the snapshot of each
+ * <p>The constructor makes the snapshot of the tree as it is on disk. {@link #withOverlay} derives the snapshot of each
  * version from it, so all versions share one listing.
  */
 public final class Snapshot {
@@ -36,12 +36,12 @@ public final class Snapshot {
     private final TreeDigests digestsOnDisk;
 
     /**
-     * The snapshot of the tree on disk from which {@link #with} has derived this snapshot. Null if this snapshot is
+     * The snapshot of the tree on disk from which {@link #withOverlay} has derived this snapshot. Null if this snapshot is
      * itself the snapshot of the tree on disk.
      */
     private final @Nullable Snapshot disk;
-    /** The cached result of {@link #files()}. */
-    private @Nullable SortedMap<String, String> files;
+    /** The cached result of {@link #digestByPath()}. */
+    private @Nullable SortedMap<String, String> digestByPath;
 
     /**
      * Lists a tree's files, and returns the snapshot of the tree as it is on disk.
@@ -67,7 +67,7 @@ public final class Snapshot {
     }
 
     /** Returns the snapshot of the tree on disk plus another overlay. The overlay of this snapshot plays no part. */
-    Snapshot with(Overlay other) {
+    Snapshot withOverlay(Overlay other) {
         Snapshot treeOnDisk = disk == null ? this : disk;
         return new Snapshot(treeOnDisk, other);
     }
@@ -79,26 +79,26 @@ public final class Snapshot {
         // A missing file reads as the empty string.
         String digest = StateFiles.read(cacheFile);
         if (digest.isEmpty()) {
-            digest = Digest.of(files().toString());
+            digest = Digest.of(digestByPath().toString());
             StateFiles.write(cacheFile, digest);
         }
         return digest;
     }
 
     /** Returns the digest of each source file, by path; see {@link VersionFiles#digestOfFile}. */
-    SortedMap<String, String> files() throws IOException {
-        if (files != null) {
-            return files;
+    SortedMap<String, String> digestByPath() throws IOException {
+        if (digestByPath != null) {
+            return digestByPath;
         }
-        SortedMap<String, String> digests = disk == null ? digestsOnDisk.digestByPath() : new TreeMap<>(disk.files());
+        SortedMap<String, String> digests = disk == null ? digestsOnDisk.digestByPath() : new TreeMap<>(disk.digestByPath());
         overlay.files().forEach((path, entry) -> {
-            if (entry.kind() == Overlay.Kind.DELETED || SourceFilter.isUnused(path)) {
+            if (entry.kind() == Overlay.Kind.DELETED || SourceFilter.isUnusedOnArm64(path)) {
                 digests.remove(path);
             } else {
                 digests.put(path, VersionFiles.digestOfFile(entry));
             }
         });
-        files = digests;
+        digestByPath = digests;
         return digests;
     }
 
@@ -110,7 +110,7 @@ public final class Snapshot {
     Overlay.Entry read(String path) throws IOException {
         Overlay.Entry entry = VersionFiles.read(tree, overlay, path);
         // A file with an unchanged stamp is not hashed again, since hashing every file would take too long.
-        if (!hasListedStamp(path) && !VersionFiles.digestOfFile(entry).equals(files().get(path))) {
+        if (!hasListedStamp(path) && !VersionFiles.digestOfFile(entry).equals(digestByPath().get(path))) {
             throw new BadInput(tree.resolve(path) + ": changed while the tree was being read; run the command again");
         }
         return entry;

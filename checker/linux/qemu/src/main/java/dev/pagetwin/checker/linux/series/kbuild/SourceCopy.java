@@ -57,7 +57,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
      * @throws BadInput if a path leaves the tree, or names both a file and a directory
      */
     Set<String> sync(Snapshot snapshot, Set<String> filesWithoutPch) throws IOException {
-        ObjectSet set = workspace.active();
+        ObjectSet set = workspace.activeSet();
         Map<String, String> oldStamps = StateFiles.readMap(set.file(State.MANIFEST));
         // This writes the file BUILT, whose time then serves as the present time. The JVM's clock would not do, because
         // the file system's clock lags behind it.
@@ -68,7 +68,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
                 : Files.getLastModifiedTime(set.file(State.BUILT)).to(TimeUnit.MICROSECONDS);
         Map<String, String> stamps = new HashMap<>(2 * oldStamps.size());
         Set<String> edited = new TreeSet<>();
-        snapshot.files().forEach((path, digest) -> {
+        snapshot.digestByPath().forEach((path, digest) -> {
             String stampPrefix = digest + (filesWithoutPch.contains(path) ? WITHOUT_PCH_MARK : WITH_PCH_MARK);
             String stamp = oldStamps.remove(path);
             if (stamp == null || !stamp.startsWith(stampPrefix)) {
@@ -88,7 +88,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
     static Set<String> differences(ObjectSet set, Snapshot snapshot) throws IOException {
         Map<String, String> stamps = StateFiles.readMap(set.file(State.MANIFEST));
         Set<String> paths = new HashSet<>();
-        snapshot.files().forEach((path, digest) -> {
+        snapshot.digestByPath().forEach((path, digest) -> {
             String stamp = stamps.remove(path);
             if (stamp == null || !stamp.startsWith(digest)) {
                 paths.add(path);
@@ -113,7 +113,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
             }
         }
         copyFiles(outdated, snapshot, stamps);
-        StateFiles.write(manifestOfCopy(), workspace.active().get(State.MANIFEST));
+        StateFiles.write(manifestOfCopy(), workspace.activeSet().get(State.MANIFEST));
     }
 
     /** The manifest of the files that are on disk now. */
@@ -127,7 +127,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         TreeSet<String> outdated = new TreeSet<>();
         for (Map.Entry<String, String> file : stamps.entrySet()) {
             if (!file.getValue().equals(onDisk.remove(file.getKey()))) {
-                requireNoClash(file.getKey(), snapshot.files());
+                requireNoClash(file.getKey(), snapshot.digestByPath());
                 outdated.add(file.getKey());
             }
         }

@@ -22,7 +22,7 @@ public record Warning(String object, String text, String code) {
     private static final Pattern PRINTED = Pattern.compile("(?m)^(\\S+: warning: .*)(?:\n *\\d+ \\|(.*))?");
 
     /** The warnings in the compiler's output for an object. */
-    static List<Warning> in(String object, String output) {
+    static List<Warning> parseAll(String object, String output) {
         return PRINTED.matcher(output.replace('\t', ' '))
                 .results()
                 .map(match -> {
@@ -33,7 +33,7 @@ public record Warning(String object, String text, String code) {
     }
 
     /** Returns the form in which the cache keeps this warning. */
-    String line() {
+    String toCacheLine() {
         return String.join("\t", object, text, code);
     }
 
@@ -55,11 +55,11 @@ public record Warning(String object, String text, String code) {
         Set<String> seen = new HashSet<>();
         for (Warning old : before) {
             if (seen.add(old.text)
-                    && !removeFirst(added, warning -> warning.resembles(old) && warning.code.equals(old.code))) {
+                    && !removeFirst(added, warning -> warning.equalsIgnoringPosition(old) && warning.code.equals(old.code))) {
                 unmatched.add(old);
             }
         }
-        unmatched.forEach(old -> removeFirst(added, old::resembles));
+        unmatched.forEach(old -> removeFirst(added, old::equalsIgnoringPosition));
         return added;
     }
 
@@ -74,7 +74,7 @@ public record Warning(String object, String text, String code) {
     }
 
     /** Returns whether two warnings differ at most in their line and column. */
-    private boolean resembles(Warning other) {
+    private boolean equalsIgnoringPosition(Warning other) {
         return text.replaceFirst(":[\\d:]+ ", "").equals(other.text.replaceFirst(":[\\d:]+ ", ""));
     }
 }

@@ -60,7 +60,7 @@ record Workspace(BuildCache cache, Path directory) {
      * The directory in which the script {@code sub-make} records the sub-makes of a build, to replay them; see
      * {@link Make}.
      */
-    Path recordedSteps() {
+    Path recordedSubMakes() {
         return objects().resolve(".steps");
     }
 
@@ -101,7 +101,7 @@ record Workspace(BuildCache cache, Path directory) {
      * @param toolsDigest a digest of the tools that build it
      * @param requestedConfig the options that are requested from Kconfig, one on each line
      */
-    ObjectSet base(String toolsDigest, String requestedConfig) {
+    ObjectSet baseSet(String toolsDigest, String requestedConfig) {
         return namedSet("base-" + toolsDigest + "-" + Digest.of(requestedConfig));
     }
 
@@ -111,7 +111,7 @@ record Workspace(BuildCache cache, Path directory) {
     }
 
     /** The set that is in {@link #objects}. */
-    ObjectSet active() throws IOException {
+    ObjectSet activeSet() throws IOException {
         return namedSet(StateFiles.read(directory.resolve("active")));
     }
 
@@ -120,7 +120,7 @@ record Workspace(BuildCache cache, Path directory) {
         deactivate();
         // The base's objects may change now. Clearing the series' host code digest makes useSeries() take a new copy.
         namedSet("series").set(State.LINEAGE, "");
-        ObjectSet wanted = base(toolsDigest, requestedConfig);
+        ObjectSet wanted = baseSet(toolsDigest, requestedConfig);
         if (!Files.exists(wanted.directory())) {
             List<ObjectSet> existing = baseSetsNewestFirst();
             Optional<ObjectSet> similar = mostSimilar(existing, toolsDigest, requestedConfig);
@@ -176,7 +176,7 @@ record Workspace(BuildCache cache, Path directory) {
      * is safe if both series run the same code on the host, that is, have the same {@code hostCodeDigest}. It saves
      * work if both change some of the same files. Otherwise the series starts from a new copy of {@code base}.
      *
-     * @param hostCodeDigest a digest of the code that the series' build may run; see {@link Jobs#hostCodeDigest}
+     * @param hostCodeDigest a digest of the code that the series' build may run; see {@link KernelJobs#hostCodeDigest}
      * @param changed the files in which the series differs from the base
      */
     void useSeries(ObjectSet base, String hostCodeDigest, Set<String> changed) throws IOException {
@@ -214,7 +214,7 @@ record Workspace(BuildCache cache, Path directory) {
         // If the last build was killed, its output has not been through sanitize() yet.
         sanitize();
         if (Files.exists(objects())) {
-            Files.move(objects(), active().objects());
+            Files.move(objects(), activeSet().objects());
         }
     }
 
@@ -233,7 +233,7 @@ record Workspace(BuildCache cache, Path directory) {
     private void copy(ObjectSet from, ObjectSet to) throws IOException {
         if (!Files.exists(to.objects())) {
             // The workspace gains a set, so the cache must measure it again.
-            cache.resized(directory);
+            cache.forgetSize(directory);
         }
         cache.discard(to.directory());
         if (Files.exists(from.directory())) {

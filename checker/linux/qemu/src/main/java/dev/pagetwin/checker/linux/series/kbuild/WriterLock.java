@@ -39,7 +39,7 @@ record WriterLock(Path file) {
      */
     void awaitOrphans(BuildProgress progress) throws IOException {
         while (Files.exists(file) && isHeld()) {
-            progress.phase("waiting for the processes of an interrupted build, which hold " + file);
+            progress.reportPhase("waiting for the processes of an interrupted build, which hold " + file);
             BuildProgress.pause();
         }
         progress.checkStop();

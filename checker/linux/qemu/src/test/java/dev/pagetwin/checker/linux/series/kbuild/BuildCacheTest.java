@@ -38,7 +38,7 @@ class BuildCacheTest {
         Path oldLayout = createEntry("builds/workspaces/6.12-0123abcd", 2);
         Path log = createEntry("builds/logs/b", 3);
         try (BuildCache cache = new BuildCache(directory)) {
-            cache.use(BuildCache.Kind.KERNELS, "a");
+            cache.lease(BuildCache.Kind.KERNELS, "a");
         }
         List<Path> entries = List.of(oldLayout, log, usedAgain);
         for (int left = 3; left >= 0; left--) {
@@ -50,7 +50,7 @@ class BuildCacheTest {
 
     /** Uses an entry until it is killed. */
     public static void main(String[] arguments) throws IOException {
-        new BuildCache(Path.of(arguments[0])).use(BuildCache.Kind.KERNELS, "a");
+        new BuildCache(Path.of(arguments[0])).lease(BuildCache.Kind.KERNELS, "a");
         System.out.println("using");
         System.in.read();
     }
@@ -80,7 +80,7 @@ class BuildCacheTest {
 
     @Test
     void theLimitIsInGigabytes() {
-        assertEquals(2_500_000_000L, BuildCache.limit("2.5"));
-        assertThat(assertThrows(BadInput.class, () -> BuildCache.limit("5G"))).hasMessageContaining("found '5G'");
+        assertEquals(2_500_000_000L, BuildCache.parseLimit("2.5"));
+        assertThat(assertThrows(BadInput.class, () -> BuildCache.parseLimit("5G"))).hasMessageContaining("found '5G'");
     }
 }

@@ -31,6 +31,6 @@ class HeaderEditTest {
     })
     void aFileIsTestedOnlyIfTheEditConcernsIt(String from, String to, boolean concerned) {
         HeaderEdit edit = HeaderEdit.of("own.h", HEADER, HEADER.replace(from, to));
-        assertThat(edit.concerns("int local(void) { return used(0); }")).isEqualTo(concerned);
+        assertThat(edit.mayBreak("int local(void) { return used(0); }")).isEqualTo(concerned);
     }
 }

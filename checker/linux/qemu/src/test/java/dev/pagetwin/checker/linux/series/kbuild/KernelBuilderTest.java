@@ -372,7 +372,7 @@ class KernelBuilderTest {
         assertEquals("6", sum(other.join()));
         BuildCache cache = new BuildCache(directory);
         assertTrue(
-                cache.tryLocked(cache.list().get(0).directory(), locked -> assertThrows(BadInput.class, cache::clean)));
+                cache.tryRunLocked(cache.list().get(0).directory(), locked -> assertThrows(BadInput.class, cache::clean)));
         assertEquals(4, cache.list().size(), "the workspace, the base and both series");
         assertTrue(cache.clean() > 0);
         assertEquals(List.of(), cache.list());
@@ -429,7 +429,7 @@ class KernelBuilderTest {
 
     @Test
     void aMakeThatASignalEndsIsNoCompileError() {
-        assertThat(new MakeOutput("", 130).failure(directory)).isInstanceOf(Unsupported.class);
+        assertThat(new MakeOutput("", 130).toException(directory)).isInstanceOf(Unsupported.class);
     }
 
     @Test

@@ -218,13 +218,13 @@ class RebuildTest {
 
     @Test
     void theArchitecturesOwnFilesAreOnlyCompiledUnlessABuildRunsThem() {
-        assertThat(List.of("arch/arm64/kernel/mte.c", "arch/arm64/kvm/mmu.c")).allMatch(Jobs::isOnlyCompiled);
+        assertThat(List.of("arch/arm64/kernel/mte.c", "arch/arm64/kvm/mmu.c")).allMatch(KernelJobs::isNeverRunOnHost);
         assertThat(List.of(
                         "arch/arm64/kernel/asm-offsets.c",
                         "arch/arm64/kernel/pi/relacheck.c",
                         "arch/arm64/kernel/vdso/vgettimeofday.c",
                         "arch/arm64/kvm/hyp/nvhe/gen-hyprel.c"))
-                .noneMatch(Jobs::isOnlyCompiled);
+                .noneMatch(KernelJobs::isNeverRunOnHost);
     }
 
     @Test
@@ -333,18 +333,18 @@ class RebuildTest {
         build(series());
         assertThat(progress).noneMatch(line -> line.endsWith(" of 3"));
         BuildProgress estimate = new BuildProgress((activity, done, total) -> progress.add(activity), Stop.NEVER);
-        estimate.compiled(Map.of("small", 10_000_000L, "large", 90_000_000L), List.of("small"), 60);
+        estimate.reportEstimate(Map.of("small", 10_000_000L, "large", 90_000_000L), List.of("small"), 60);
         assertThat(progress).endsWith("compiling file 1 of 2, about 9 min left");
     }
 
     @Test
     void aCommandEvictsOnlyWhatOthersHaveLeft() {
         Build earlier = build(series(Map.of("mm/a.c", "int a;\n")));
-        System.setProperty("pagetwin.env." + BuildCache.LIMIT, "0");
+        System.setProperty("pagetwin.env." + BuildCache.LIMIT_VARIABLE, "0");
         try {
             assertThat(build(series()).image()).exists();
         } finally {
-            System.clearProperty("pagetwin.env." + BuildCache.LIMIT);
+            System.clearProperty("pagetwin.env." + BuildCache.LIMIT_VARIABLE);
         }
         assertThat(earlier.directory()).doesNotExist();
         assertThat(workspace()).exists();

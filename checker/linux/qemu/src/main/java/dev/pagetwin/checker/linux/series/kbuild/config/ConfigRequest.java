@@ -116,7 +116,7 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
     }
 
     /** Whether the user's fragment decides this option. */
-    public boolean pins(String option) {
+    public boolean isSetByFragment(String option) {
         return !full && user.containsKey(option);
     }
 

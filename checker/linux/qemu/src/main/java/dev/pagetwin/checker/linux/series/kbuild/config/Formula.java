@@ -115,7 +115,7 @@ public sealed interface Formula {
      * @return an empty set if no option is missing; an empty optional if switching options on cannot help, as for
      *     {@code !CONFIG_A} while CONFIG_A is on
      */
-    default Optional<Set<String>> lacks(Predicate<String> isOn) {
+    default Optional<Set<String>> missingOptions(Predicate<String> isOn) {
         if (this instanceof Opaque) {
             return Optional.of(Set.of());
         }
@@ -128,12 +128,12 @@ public sealed interface Formula {
         }
         if (this instanceof Any disjunction) {
             return disjunction.parts.stream()
-                    .flatMap(part -> part.lacks(isOn).stream())
+                    .flatMap(part -> part.missingOptions(isOn).stream())
                     .min(Comparator.comparingInt(Set::size));
         }
         Set<String> options = new TreeSet<>();
         for (Formula part : ((All) this).parts) {
-            Optional<Set<String>> more = part.lacks(isOn);
+            Optional<Set<String>> more = part.missingOptions(isOn);
             boolean isUnsatisfiable = more.isEmpty();
             if (isUnsatisfiable) {
                 return more;

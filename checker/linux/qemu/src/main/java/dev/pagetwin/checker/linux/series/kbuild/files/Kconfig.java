@@ -85,7 +85,7 @@ public final class Kconfig {
     }
 
     /** Returns whether an option is a bool or a tristate. */
-    public boolean isSwitch(String option) {
+    public boolean isBoolOrTristate(String option) {
         return boolAndTristateOptions.contains(option);
     }
 }

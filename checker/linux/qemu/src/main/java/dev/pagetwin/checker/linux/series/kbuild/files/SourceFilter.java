@@ -38,7 +38,7 @@ public final class SourceFilter {
     private SourceFilter() {}
 
     /** Whether no arm64 Image is made from this file; see {@link #UNUSED}. */
-    public static boolean isUnused(String path) {
+    public static boolean isUnusedOnArm64(String path) {
         return UNUSED.matcher(path).matches();
     }
 
@@ -47,7 +47,7 @@ public final class SourceFilter {
      *
      * @param exists tells which other paths the tree has
      */
-    public static boolean isProduct(String path, Predicate<String> exists) {
+    public static boolean isGenerated(String path, Predicate<String> exists) {
         int nameStart = path.lastIndexOf('/') + 1;
         String name = path.substring(nameStart);
         String suffix = name.substring(name.lastIndexOf('.') + 1);

@@ -97,12 +97,12 @@ public final class TreeListing {
         for (int i = 0; i + 1 < fields.length; i += 2) {
             String stamp = fields[i];
             String path = fields[i + 1];
-            if (!SourceFilter.isUnused(path)) {
+            if (!SourceFilter.isUnusedOnArm64(path)) {
                 listed.put(path, stamp);
             }
         }
         Map<String, String> sources = new LinkedHashMap<>(listed);
-        sources.keySet().removeIf(path -> SourceFilter.isProduct(path, listed::containsKey));
+        sources.keySet().removeIf(path -> SourceFilter.isGenerated(path, listed::containsKey));
         sourceStamps = sources;
         return sources;
     }

@@ -28,7 +28,7 @@ public record WorkspaceLock(Path locksDirectory) {
      *
      * @throws IOException if the lock file cannot be opened, or the work fails
      */
-    public boolean tryLocked(Path workspace, Directories.Work work) throws IOException {
+    public boolean tryRunLocked(Path workspace, Directories.Work work) throws IOException {
         Path file = Files.createDirectories(locksDirectory).resolve(Directories.name(workspace));
         boolean isHeldInThisProcess = !LOCKED_BY_THIS_PROCESS.add(file);
         if (isHeldInThisProcess) {

@@ -49,7 +49,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         String pathInGuest = "bin/" + Directories.name(program.file()).replaceFirst("\\.c$", "");
         try (BuildCache cache = new BuildCache(setup.cache().root())) {
             // TRASH is the part of the cache for temporary directories.
-            Path scratch = cache.use(BuildCache.Kind.TRASH, "programs");
+            Path scratch = cache.lease(BuildCache.Kind.TRASH, "programs");
             boolean isSelftest = program.tree() != null;
             boolean needsCompiling = isSelftest || program.file().toString().endsWith(".c");
             if (needsCompiling) {

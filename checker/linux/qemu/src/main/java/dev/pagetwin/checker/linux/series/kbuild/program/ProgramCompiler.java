@@ -140,7 +140,7 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
         for (String path : copier.listSources(tree, PATHS_FOR_HEADERS)) {
             key.append(Digest.of(path, copier.read(tree, path).toString()));
         }
-        Path headers = builds.result(Digest.of(key.toString()));
+        Path headers = builds.leaseResultFile(Digest.of(key.toString()));
         if (!Files.exists(headers)) {
             Directories.withTemporary(Directories.parent(headers), work -> {
                 copier.copyFromTree(tree, PATHS_FOR_HEADERS, work);

@@ -55,7 +55,7 @@ record TreeCopier(@Nullable Path linux, Overlay version) {
         }
         Set<String> sources = new LinkedHashSet<>(found);
         // Leave out the files that an earlier build in the tree has generated.
-        sources.removeIf(path -> SourceFilter.isProduct(path, found::contains));
+        sources.removeIf(path -> SourceFilter.isGenerated(path, found::contains));
         return sources;
     }
 

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
  * @param disk the user's tree as it is
  * @param otherKeyInputs the other inputs of a build, such as the compiler
  */
-record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigRequest config, String otherKeyInputs) {
+record KernelJobs(Path tree, Snapshot disk, String release, Series series, ConfigRequest config, String otherKeyInputs) {
     /**
      * The files that a build only compiles into the kernel, and never runs on the host. Any header, and a C file
      * elsewhere, may be part of a host program.
@@ -43,48 +43,48 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
      * @param config the options to request from Kconfig
      * @param filesWithoutPch the C files that it changes, which are compiled exactly as kbuild asks, without the
      *     precompiled header
-     * @param added the bool and tristate options that it adds to Kconfig, which are switched on if possible
+     * @param addedOptions the bool and tristate options that it adds to Kconfig, which are switched on if possible
      * @param name a description for the user
      * @param key the cache key, which is equal for versions that give the same kernel
      */
-    record Job(
-            Snapshot sources, ConfigRequest config, Set<String> filesWithoutPch, List<String> added, String name, String key) {}
+    record KernelJob(
+            Snapshot sources, ConfigRequest config, Set<String> filesWithoutPch, List<String> addedOptions, String name, String key) {}
 
     /** Returns the paths in which any version differs from the user's tree. */
     private Set<String> pathsInOverlays() {
         Set<String> paths = new TreeSet<>(series.base().files().keySet());
         series.patches().forEach(patch -> paths.addAll(patch.after().files().keySet()));
-        paths.removeIf(SourceFilter::isUnused);
+        paths.removeIf(SourceFilter::isUnusedOnArm64);
         return paths;
     }
 
-    static boolean isOnlyCompiled(String path) {
+    static boolean isNeverRunOnHost(String path) {
         return ONLY_COMPILED.matcher(path).matches();
     }
 
     /** Whether a path is a C or assembly file, and not a header or a build file. */
-    static boolean isSource(String path) {
+    static boolean isCOrAssembly(String path) {
         return path.endsWith(".c") || path.endsWith(".S");
     }
 
     /**
      * Returns a digest of all code that the series' build may run on the host. That is the base,
-     * and each changed file that is not {@link #isOnlyCompiled only compiled}. A build can tamper with any object, so
+     * and each changed file that is not {@link #isNeverRunOnHost only compiled}. A build can tamper with any object, so
      * two series may share objects only if they have the same digest.
      */
-    String hostCodeDigest(Job base) throws IOException {
+    String hostCodeDigest(KernelJob base) throws IOException {
         Set<String> parts = new TreeSet<>(Set.of(base.key()));
         for (Series.Patch patch : series.patches()) {
-            parts.addAll(executed(patch.after()));
+            parts.addAll(digestsOfHostCode(patch.after()));
         }
         return Digest.of(parts.toString());
     }
 
     /** Returns a digest of each file that a version changes, and that the build may run on the host. */
-    List<String> executed(Overlay version) throws IOException {
+    List<String> digestsOfHostCode(Overlay version) throws IOException {
         List<String> digests = new ArrayList<>();
-        for (String path : changed(version)) {
-            if (!isOnlyCompiled(path)) {
+        for (String path : changedFiles(version)) {
+            if (!isNeverRunOnHost(path)) {
                 digests.add(Digest.of(path, VersionFiles.read(tree, version, path).toString()));
             }
         }
@@ -92,12 +92,12 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
     }
 
     /** The files in which a version differs from the base. */
-    Set<String> changed(Overlay version) throws IOException {
-        return changed(series.base(), version);
+    Set<String> changedFiles(Overlay version) throws IOException {
+        return changedFiles(series.base(), version);
     }
 
     /** Returns the files in which two versions differ. */
-    Set<String> changed(Overlay from, Overlay version) throws IOException {
+    Set<String> changedFiles(Overlay from, Overlay version) throws IOException {
         Set<String> changed = new TreeSet<>();
         for (String path : pathsInOverlays()) {
             if (!VersionFiles.read(tree, version, path).equals(VersionFiles.read(tree, from, path))) {
@@ -112,26 +112,26 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
      *
      * @param hostCodeDigest the series' {@link #hostCodeDigest}; {@link #NO_SERIES_CODE} for the base
      */
-    Job of(Overlay version, String hostCodeDigest) throws IOException {
-        Set<String> filesWithoutPch = changed(version);
+    KernelJob jobFor(Overlay version, String hostCodeDigest) throws IOException {
+        Set<String> filesWithoutPch = changedFiles(version);
         filesWithoutPch.removeIf(path -> !path.endsWith(".c"));
         Set<String> paths = pathsInOverlays();
         Kconfig kconfig = Kconfig.read(tree, version, paths);
         Kconfig baseKconfig = Kconfig.read(tree, series.base(), paths);
         List<String> addedOptions = kconfig.addedSince(baseKconfig).stream()
-                .filter(kconfig::isSwitch)
+                .filter(kconfig::isBoolOrTristate)
                 .toList();
         // The user's config may name options that only a later patch adds. These options do not exist in this version,
         // so they are left out.
         Set<String> addedLater = Kconfig.read(tree, series.patched(), paths).addedSince(kconfig);
         ConfigRequest request = config.without(addedLater);
-        Snapshot sources = disk.with(version);
+        Snapshot sources = disk.withOverlay(version);
         String key = Digest.of(sources.digest(), request.text(List.of()), hostCodeDigest, otherKeyInputs);
         boolean isBase = hostCodeDigest.equals(NO_SERIES_CODE);
         String withSeries = isBase ? "" : " with " + series.description();
         String debugOptions =
                 config.debug() == DebugOptions.NONE ? "" : ", " + config.debug().label();
         String name = "Linux " + release + " from " + tree + withSeries + ", " + config.origin() + debugOptions;
-        return new Job(sources, request, filesWithoutPch, addedOptions, name, key);
+        return new KernelJob(sources, request, filesWithoutPch, addedOptions, name, key);
     }
 }

@@ -29,7 +29,7 @@ import java.util.regex.Pattern;
  *   <li>Otherwise the compiler checks the syntax of the files, and the result is cached.
  * </ol>
  */
-record CompileTests(SeriesWorkspace workspace, Jobs jobs, BuildCache cache) {
+record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache cache) {
     /** An {@code #include} line. The group is the name of the included file. */
     private static final Pattern INCLUDE = Pattern.compile("(?m)^#\\s*include\\s*[<\"]([^>\"]+)");
 
@@ -39,7 +39,7 @@ record CompileTests(SeriesWorkspace workspace, Jobs jobs, BuildCache cache) {
     /** Checks the syntax of the affected files after each patch but the last, and returns the results in order. */
     List<MiddlePatch> middlePatches(Build base, Build patched) throws IOException {
         List<PlannedTest> plan = planTests(base, patched);
-        workspace.inScratch(() -> plan.stream().allMatch(PlannedTest::isDone), locked -> {
+        workspace.runOnScratchObjects(() -> plan.stream().allMatch(PlannedTest::isDone), locked -> {
             for (PlannedTest test : plan) {
                 if (!test.isDone()) {
                     StateFiles.write(
@@ -83,7 +83,7 @@ record CompileTests(SeriesWorkspace workspace, Jobs jobs, BuildCache cache) {
             Set<String> sources = sourcesToTest(patchIndex, includerByFile);
             boolean isAlreadyCompiled = isCompiledByFinalBuild(patchIndex, sources, includerByFile);
             key = Digest.of(key, patches.get(patchIndex).after().toString(), sources.toString(), String.valueOf(isAlreadyCompiled));
-            Path resultFile = cache.result(key);
+            Path resultFile = cache.leaseResultFile(key);
             if (isAlreadyCompiled) {
                 MiddlePatch passed = new MiddlePatch(patchIndex + 1, MiddlePatch.Status.COMPILES, /* files= */ 0, List.of());
                 StateFiles.write(resultFile, passed.text());
@@ -109,9 +109,9 @@ record CompileTests(SeriesWorkspace workspace, Jobs jobs, BuildCache cache) {
         Overlay version = series.patches().get(patchIndex).after();
         Overlay previous =
                 patchIndex == 0 ? series.base() : series.patches().get(patchIndex - 1).after();
-        Set<String> paths = jobs.changed(previous, version);
+        Set<String> paths = jobs.changedFiles(previous, version);
         for (String path : List.copyOf(paths)) {
-            if (!Jobs.isSource(path)) {
+            if (!KernelJobs.isCOrAssembly(path)) {
                 paths.addAll(laterFilesAffected(path, previous, version));
             }
         }
@@ -121,7 +121,7 @@ record CompileTests(SeriesWorkspace workspace, Jobs jobs, BuildCache cache) {
                 // include/linux/mm.h is included as linux/mm.h.
                 String includedName = path.replaceFirst(".*include/", "");
                 sources.add(includerByFile.getOrDefault(includedName, CENTRAL_FILE));
-            } else if (Jobs.isSource(path)) {
+            } else if (KernelJobs.isCOrAssembly(path)) {
                 // A C file that another C file includes is not compiled by itself.
                 sources.add(path.endsWith(".c") ? includerByFile.getOrDefault(path, path) : path);
             }
@@ -131,7 +131,7 @@ record CompileTests(SeriesWorkspace workspace, Jobs jobs, BuildCache cache) {
 
     /** The files that later patches change, and that this edit of a header or build file may break. */
     private Set<String> laterFilesAffected(String edited, Overlay previous, Overlay version) throws IOException {
-        Set<String> later = jobs.changed(version, jobs.series().patched());
+        Set<String> later = jobs.changedFiles(version, jobs.series().patched());
         // An edit of a build file may break any file.
         if (!edited.endsWith(".h")) {
             return later;
@@ -140,7 +140,7 @@ record CompileTests(SeriesWorkspace workspace, Jobs jobs, BuildCache cache) {
         HeaderEdit edit = HeaderEdit.of(edited, text(previous, edited), text(version, edited));
         Set<String> concerned = new TreeSet<>();
         for (String path : later) {
-            if (edit.concerns(text(version, path))) {
+            if (edit.mayBreak(text(version, path))) {
                 concerned.add(path);
             }
         }
@@ -158,10 +158,10 @@ record CompileTests(SeriesWorkspace workspace, Jobs jobs, BuildCache cache) {
     private boolean isCompiledByFinalBuild(int patchIndex, Set<String> sources, Map<String, String> includerByFile)
             throws IOException {
         Series series = jobs.series();
-        Set<String> changedLater = jobs.changed(series.patches().get(patchIndex).after(), series.patched());
+        Set<String> changedLater = jobs.changedFiles(series.patches().get(patchIndex).after(), series.patched());
         // Each later change must be to an ordinary kernel C file that is not tested here, and that no file includes.
         return changedLater.stream()
-                .allMatch(path -> Jobs.isOnlyCompiled(path) && !sources.contains(path) && !includerByFile.containsKey(path));
+                .allMatch(path -> KernelJobs.isNeverRunOnHost(path) && !sources.contains(path) && !includerByFile.containsKey(path));
     }
 
     /**
@@ -189,8 +189,8 @@ record CompileTests(SeriesWorkspace workspace, Jobs jobs, BuildCache cache) {
         List<Series.Patch> patches = jobs.series().patches();
         int number = patchIndex + 1;
         try {
-            SeriesWorkspace.Configured version =
-                    workspace.configure(workspace.job(patches.get(patchIndex).after()), sources);
+            SeriesWorkspace.ConfiguredVersion version =
+                    workspace.configure(workspace.jobFor(patches.get(patchIndex).after()), sources);
             boolean editsNoBuildFile = version.edited().stream().allMatch(path -> path.matches(".*\\.[chS]"));
             boolean hasSameBuildRules = version.hasSameBuildRules() && editsNoBuildFile;
             int files = version.make().checkSyntax(hasSameBuildRules, "compiling patch " + number + " of " + patches.size());

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.series.kbuild.CompileCommand.CommonHeaders;
-import dev.pagetwin.checker.linux.series.kbuild.Preprocessor.Printed;
+import dev.pagetwin.checker.linux.series.kbuild.Preprocessor.PreprocessorOutput;
 import dev.pagetwin.checker.linux.series.reuse.ChangedHeaders;
 import dev.pagetwin.checker.linux.series.reuse.ChangedMacros;
 import dev.pagetwin.checker.linux.series.reuse.Fingerprints;
@@ -35,7 +35,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       has it becomes a sample. If a sample fails, no object is reused.
  * </ol>
  */
-final class HeaderUsers {
+final class HeaderComparison {
     /** The common headers, parsed, either before or after the change. */
     private record ParsedHeaders(TranslationUnit unit, Fingerprints fingerprints) {
         static ParsedHeaders of(Preprocessed code) {
@@ -82,7 +82,7 @@ final class HeaderUsers {
     /**
      * Prepares the comparison. {@code base} must already have run, and the changed headers must be in the workspace.
      */
-    HeaderUsers(Preprocessor base, Preprocessor patched, ChangedHeaders headers) {
+    HeaderComparison(Preprocessor base, Preprocessor patched, ChangedHeaders headers) {
         this.base = base;
         this.patched = patched;
         this.headers = headers;
@@ -106,7 +106,7 @@ final class HeaderUsers {
                 commands.stream().filter(command -> command.common() == null).toList();
         compareAll(withoutCommonHeaders, /* prefix= */ null);
         // Compile the sample files, which shows new errors and warnings in code that no object uses.
-        MakeOutput output = patched.make().runAll(checkCommands, "checking the changed headers");
+        MakeOutput output = patched.make().runInParallel(checkCommands, "checking the changed headers");
         if (output.status() != 0 || WARNING.matcher(output.text()).find()) {
             reusableObjects.keySet().forEach(object -> reasons.put(object, "the headers give an error or a warning"));
             reusableObjects.clear();
@@ -115,7 +115,7 @@ final class HeaderUsers {
     }
 
     /** Says for each object that is not reusable why it must be compiled. */
-    List<String> reasons() {
+    List<String> reasonsToCompile() {
         return reasons.entrySet().stream()
                 .map(reason -> reason.getKey() + ": " + reason.getValue())
                 .toList();
@@ -132,7 +132,7 @@ final class HeaderUsers {
      * @throws MustCompile if the change affects every file that uses this variant
      */
     private CommonHeadersChange compareCommonHeaders(CommonHeaders common) throws MustCompile {
-        Printed old = base.read(common);
+        PreprocessorOutput old = base.read(common);
         ParsedHeaders before = ParsedHeaders.of(parse(old));
         ParsedHeaders after = ParsedHeaders.of(parseChanged(old, patched.read(common)));
         // This call throws MustCompile if a declaration that every user needs has changed. Its result, the moved lines,
@@ -153,7 +153,7 @@ final class HeaderUsers {
                 commands.stream().filter(command -> mayOwnCodeDiffer(command, commonChange)).toList();
         patched.runOnSources(outdated);
         for (CompileCommand command : commands) {
-            patched.make().progress().phase("finding the users of the changed headers");
+            patched.make().progress().reportPhase("finding the users of the changed headers");
             try {
                 recordIfReusable(command, commonChange, outdated.contains(command));
             } catch (MustCompile e) {
@@ -182,7 +182,7 @@ final class HeaderUsers {
      * @throws MustCompile if the change affects the object
      */
     private void recordIfReusable(CompileCommand command, @Nullable CommonHeadersChange commonChange, boolean wasPreprocessedAgain) throws MustCompile {
-        Printed old = base.read(command);
+        PreprocessorOutput old = base.read(command);
         Preprocessed oldCode = parse(old);
         Preprocessed newCode = wasPreprocessedAgain ? parseChanged(old, patched.read(command)) : oldCode;
         TranslationUnit before = TranslationUnit.of(commonChange == null ? null : commonChange.before.unit, oldCode);
@@ -220,14 +220,14 @@ final class HeaderUsers {
     }
 
     /** Parses the output after the change, and refuses it if the preprocessor's warnings have changed. */
-    private Preprocessed parseChanged(Printed old, Printed changed) throws MustCompile {
+    private Preprocessed parseChanged(PreprocessorOutput old, PreprocessorOutput changed) throws MustCompile {
         if (!changed.warnings().equals(old.warnings())) {
             throw new MustCompile("the preprocessor warns");
         }
         return parse(changed);
     }
 
-    private Preprocessed parse(Printed output) throws MustCompile {
+    private Preprocessed parse(PreprocessorOutput output) throws MustCompile {
         return parser.parse(output.code());
     }
 }
