@@ -6,8 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The declarations that one patch changes in a header. {@link MiddlePatchCheck} uses them to tell which C files the patch
- * may break. Changes inside function bodies are ignored, since compiling any file that includes the header tests those.
+ * The declarations that one patch changes in a header. {@link MiddlePatchCheck} uses them to tell which C files the
+ * patch may break. Changes inside function bodies are ignored, since compiling any file that includes the header tests
+ * those.
  *
  * @param declarations the words of each declaration that only one version has
  */

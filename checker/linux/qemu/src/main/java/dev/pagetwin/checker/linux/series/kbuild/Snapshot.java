@@ -36,8 +36,8 @@ public final class Snapshot {
     private final TreeDigests digestsOnDisk;
 
     /**
-     * The snapshot of the tree on disk from which {@link #withOverlay} has derived this snapshot. Null if this snapshot is
-     * itself the snapshot of the tree on disk.
+     * The snapshot of the tree on disk from which {@link #withOverlay} has derived this snapshot. Null if this snapshot
+     * is itself the snapshot of the tree on disk.
      */
     private final @Nullable Snapshot disk;
     /** The cached result of {@link #digestByPath()}. */
