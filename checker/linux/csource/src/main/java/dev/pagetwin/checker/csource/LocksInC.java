@@ -5,103 +5,145 @@ import dev.pagetwin.checker.model.guard.LockOrderWords;
 import dev.pagetwin.checker.model.guard.LockRules;
 import dev.pagetwin.checker.model.guard.LockRules.Taken;
 import java.util.function.IntFunction;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks how the C code in one sandbox uses its locks, by applying the {@link LockRules}.
+ * Checks how the C code in one sandbox uses its locks, much as lockdep does. The stubs for {@code spin_lock()} and its
+ * relatives, in {@code locks.h}, call this class, and it applies the {@link LockRules}.
  *
- * <p>The lock stubs in {@code pt/locks.h} call into this class. A lock is identified by its address. A <em>place</em>
- * is the address of a C string that names the lock and the source line, for error messages. A <em>lock order</em>
- * records that one lock was taken while another was held, as in lockdep.
+ * <p>A lock is identified by its address. For error messages, each call also passes its <em>call site</em>: the address
+ * of a C string such as {@code "&pool_lock at pool.c:31"}.
+ *
+ * <p>The rules remember each <em>lock order</em>, that is, which lock was taken while which other lock was held. Lock
+ * orders are part of the C state, so a snapshot of that state is a snapshot of the {@link Heap} followed by them.
  */
 final class LocksInC {
-    /** The bits of the argument {@code how} of {@link #lock}: a read lock, and a trylock. */
-    private static final int SHARED = 1;
+    /** The snapshot at boot: the heap's snapshot {@code {0}}, no lock orders, and the length of the heap's part. */
+    static final long[] SNAPSHOT_AT_BOOT = {0, 1};
 
-    private static final int TRY = 2;
+    /** The address that {@code rcu_read_lock()} passes. It takes no real lock, and excludes no other task. */
+    static final int RCU_ADDRESS = 0;
 
-    /** The place of a lock order that was loaded from a snapshot, which does not keep places. */
-    private static final int NO_PLACE = 0;
+    /** The mode bit of a read lock, {@code PT_SHARED} in {@code locks.h}. */
+    private static final int READ_LOCK_BIT = 1;
 
+    /** The mode bit of a trylock, {@code PT_TRY} in {@code locks.h}. */
+    private static final int TRYLOCK_BIT = 2;
+
+    /** The call site of a lock that was loaded from a snapshot. Snapshots do not keep call sites. */
+    private static final int UNKNOWN_CALL_SITE = 0;
+
+    /** Returns the C string at an address of the sandbox. */
     private final IntFunction<String> readCString;
+
     private final LockRules rules;
 
-    /** @param readCString reads a C string */
     LocksInC(IntFunction<String> readCString) {
         this.readCString = readCString;
-        this.rules = new LockRules(taken -> describe(readCString, (int) taken.place()));
-    }
-
-    private static String describe(IntFunction<String> readCString, int place) {
-        return place == NO_PLACE ? "a lock" : readCString.apply(place).replaceFirst("^&", "");
+        this.rules = new LockRules(taken -> describeCallSite(readCString, (int) taken.place()));
     }
 
     /**
-     * Takes a lock. Returns 0 if a trylock finds it held, and else 1.
+     * Takes a lock. Returns false if the call is a trylock that fails.
      *
-     * @param place the address of a text such as {@code &pool_lock at pool.c:31}
-     * @param counts whether the call counts for the lock rules; false if it only reads the state for the checker
-     * @throws Trap if the lock is held already, or the order is wrong
+     * @param modeBits any of {@link #READ_LOCK_BIT} and {@link #TRYLOCK_BIT}
+     * @param isInspection whether the checker has called the C code only to read its state. The lock order is not
+     *     checked then, and no other task holds a lock
+     * @throws Trap if the call would deadlock, or reverses an earlier lock order
      */
-    long lock(int address, int how, int place, boolean counts) {
-        boolean shared = (how & SHARED) != 0;
-        boolean waits = (how & TRY) == 0;
-        // Only a read lock can be taken again while it is held, and only for reading.
-        boolean conflictsWithHeldLock =
-                rules.holdsAny(taken -> taken.lock().equals(address) && !(shared && taken.shared()));
-        if (conflictsWithHeldLock) {
-            if (waits) {
-                throw new Trap("deadlock: takes " + describe(readCString, place) + ", which it holds already");
+    boolean lock(int address, int modeBits, int callSite, boolean isInspection) {
+        boolean isReadLock = (modeBits & READ_LOCK_BIT) != 0;
+        boolean isTrylock = (modeBits & TRYLOCK_BIT) != 0;
+        if (conflictsWithOwnLock(address, isReadLock)) {
+            if (isTrylock) {
+                return false;
             }
-            return 0;
+            throw new Trap("deadlock: takes " + describeCallSite(readCString, callSite) + ", which it holds already");
         }
-        // A trylock may also fail because another task holds the lock. That cannot happen with RCU, whose address is 0.
-        if (!waits && counts && address != 0 && rules.isBusy(new Taken(address, place, shared))) {
-            return 0;
+        Taken request = new Taken(address, callSite, isReadLock);
+        if (isTrylock && !isInspection && isHeldByAnotherTask(address, request)) {
+            return false;
         }
-        asTrap(() -> rules.acquire(new Taken(address, place, shared), waits && counts));
-        return 1;
+        // A trylock never waits, so it cannot deadlock, whatever the order.
+        boolean checksLockOrder = !isTrylock && !isInspection;
+        trapOnViolation(() -> rules.acquire(request, checksLockOrder));
+        return true;
     }
 
-    /** Releases a lock. The result, always 0, is unused.
-     *
-     * @throws Trap if the lock is not held */
-    long unlock(int address, int place) {
-        if (!rules.release(address)) {
-            throw new Trap("releases a lock that is not held: " + describe(readCString, place));
+    /** Whether the running call holds the lock already. Only a read lock may be taken again, and only for reading. */
+    private boolean conflictsWithOwnLock(int address, boolean isReadLock) {
+        return rules.holdsAny(held -> {
+            boolean bothOnlyRead = isReadLock && held.shared();
+            return held.lock().equals(address) && !bothOnlyRead;
+        });
+    }
+
+    /** Whether the test pretends that another task holds the lock, in order to make a trylock fail. */
+    private boolean isHeldByAnotherTask(int address, Taken request) {
+        return address != RCU_ADDRESS && rules.isBusy(request);
+    }
+
+    /** @throws Trap if the lock is not held */
+    void unlock(int address, int callSite) {
+        boolean wasHeld = rules.release(address);
+        if (!wasHeld) {
+            throw new Trap("releases a lock that is not held: " + describeCallSite(readCString, callSite));
         }
-        return 0;
     }
 
     /** @throws Trap if a lock is held */
     void requireNoneHeld() {
-        asTrap(rules::requireNoneHeld);
+        trapOnViolation(rules::requireNoneHeld);
     }
 
-    private static void asTrap(Runnable check) {
+    /** Forgets the locks in a block that is freed, since another lock may later get the same address. */
+    void forgetLocksIn(int blockAddress, int blockBytes) {
+        rules.forget(lock -> addressOf(lock) >= blockAddress && addressOf(lock) < blockAddress + blockBytes);
+    }
+
+    // ---- snapshots
+
+    /** Returns the snapshot of the whole C state: the heap's snapshot, followed by the lock orders. */
+    long[] appendLockOrders(long[] heapSnapshot) {
+        return LockOrderWords.append(heapSnapshot, rules, LocksInC::addressIfGlobal);
+    }
+
+    /**
+     * Returns the address of a lock in a global variable, and null for a lock on the heap. A snapshot leaves out the
+     * locks on the heap, because it moves allocations to new addresses.
+     */
+    private static @Nullable Long addressIfGlobal(Object lock) {
+        boolean isGlobal = addressOf(lock) < Heap.BASE;
+        return isGlobal ? Long.valueOf(addressOf(lock)) : null;
+    }
+
+    /** Restores the lock orders from a result of {@link #appendLockOrders}. */
+    void loadLockOrders(long[] snapshot) {
+        LockOrderWords.load(snapshot, rules, address -> (int) address, UNKNOWN_CALL_SITE);
+    }
+
+    /** Returns the heap's snapshot from a result of {@link #appendLockOrders}. */
+    static long[] heapPartOf(long[] snapshot) {
+        return LockOrderWords.designPart(snapshot);
+    }
+
+    // ---- helpers
+
+    /** {@link LockRules} accepts any object as a lock. This class always gives it the address, as an Integer. */
+    private static int addressOf(Object lock) {
+        return (int) lock;
+    }
+
+    /** Returns a call site's text without the leading ampersand, such as {@code pool_lock at pool.c:31}. */
+    private static String describeCallSite(IntFunction<String> readCString, int callSite) {
+        return callSite == UNKNOWN_CALL_SITE ? "a lock" : readCString.apply(callSite).replaceFirst("^&", "");
+    }
+
+    private static void trapOnViolation(Runnable check) {
         try {
             check.run();
         } catch (LockRules.Violation violation) {
             throw new Trap(String.valueOf(violation.getMessage()), violation);
         }
-    }
-
-    /** Forgets the locks in a block that is freed, since another lock may later get the same address. */
-    void freed(int address, int bytes) {
-        rules.forget(lock -> (int) lock >= address && (int) lock < address + bytes);
-    }
-
-    /**
-     * Appends the lock orders to a snapshot of the heap. A snapshot moves allocations, so only the orders of global
-     * locks are kept.
-     */
-    long[] save(long[] heap) {
-        // The lambda gives the key under which a lock is saved, or null to leave it out. Globals lie below the heap.
-        return LockOrderWords.append(heap, rules, lock -> (int) lock < Heap.BASE ? Long.valueOf((int) lock) : null);
-    }
-
-    /** Loads the lock orders of a result of {@link #save}, and returns the snapshot of the heap. */
-    long[] load(long[] saved) {
-        LockOrderWords.load(saved, rules, address -> (int) address, NO_PLACE);
-        return LockOrderWords.designPart(saved);
     }
 }

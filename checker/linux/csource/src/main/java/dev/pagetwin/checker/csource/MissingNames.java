@@ -12,7 +12,8 @@ import java.util.regex.Pattern;
 
 /**
  * Collects everything that keeps the user's C files from building against pagetwin's stub headers, so that one error
- * message can list it all. {@link SourceCompiler} feeds it the output of clang and of the linker.
+ * message can list it all. {@link UnlinkedNameSearch} feeds it the output of clang, and {@link ModuleLinker} that
+ * of the linker.
  */
 final class MissingNames {
     /** An error about an unknown type or identifier. The group is that name. */
@@ -34,12 +35,12 @@ final class MissingNames {
     /**
      * Records a missing name.
      *
-     * @param where the location, such as {@code mteswap.c:57: }, or empty
+     * @param location such as {@code mteswap.c:57: }, or empty
      * @param verb what the code does with the name: "calls" or "uses"
      */
-    void add(String name, String where, String verb) {
+    void add(String name, String location, String verb) {
         names.putIfAbsent(
-                name, where + verb + " " + name + ", which neither pagetwin's stubs nor the given files define");
+                name, location + verb + " " + name + ", which neither pagetwin's stubs nor the given files define");
     }
 
     void addOther(String line) {

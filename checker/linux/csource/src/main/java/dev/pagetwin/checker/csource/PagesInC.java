@@ -7,17 +7,17 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 
 /** Runs the user's C for the tags of resident pages, with the reference implementation's tag store for swap. */
 final class PagesInC extends MteSwapTags {
-    private final SourceCompiler code;
+    private final SourceCompiler compiler;
     private @MonotonicNonNull TagCalls calls;
 
-    PagesInC(SourceCompiler code) {
-        this.code = code;
+    PagesInC(SourceCompiler compiler) {
+        this.compiler = compiler;
     }
 
     private TagCalls calls() {
         TagCalls tagCalls = calls;
         if (tagCalls == null) {
-            tagCalls = new TagCalls(code, env());
+            tagCalls = new TagCalls(compiler, env());
             calls = tagCalls;
         }
         return tagCalls;

@@ -35,14 +35,14 @@ final class PerSlotStoreInC extends StoreInC {
     /** The snapshot of the current state, or null if the state has changed since the last snapshot. */
     private long @Nullable [] cachedSnapshot;
 
-    PerSlotStoreInC(SourceCompiler code) {
-        super(code);
+    PerSlotStoreInC(SourceCompiler compiler) {
+        super(compiler);
     }
 
     /** Runs a short random test of whether the store's only state is the saved tags of each slot. */
-    static boolean fits(SourceCompiler code) {
+    static boolean fits(SourceCompiler compiler) {
         Bounds bounds = Presets.family("fork+swapoff").get(0).bounds();
-        PerSlotStoreInC store = new PerSlotStoreInC(code);
+        PerSlotStoreInC store = new PerSlotStoreInC(compiler);
         Twin twin = new Twin(bounds, Reference.boot(bounds, store, Paths.REFERENCE), Compare.STATE, Observer.NONE);
         Random random = new Random(1);
         for (int i = 0; i < TRIAL_STEPS; i++) {
@@ -77,7 +77,7 @@ final class PerSlotStoreInC extends StoreInC {
     private boolean hasOnlySavedTags() {
         long[] actualState = calls().state();
         try {
-            calls().load(allSavedTags());
+            calls().rebuildFrom(allSavedTags());
             return Arrays.equals(actualState, calls().state());
         } catch (Trap savingAgainFails) {
             return false;
@@ -138,7 +138,7 @@ final class PerSlotStoreInC extends StoreInC {
             }
             savedTags.set((int) saved[position], tags);
         }
-        calls().load(savedTags);
+        calls().rebuildFrom(savedTags);
         invalidateCaches();
         cachedSnapshot = saved;
     }

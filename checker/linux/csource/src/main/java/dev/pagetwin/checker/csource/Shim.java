@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.csource;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +17,7 @@ enum Shim {
     /** Tags in memory and of swapped-out pages: {@code mteswap.c}, {@code copypage.c}, {@code kernel/mte.c}. */
     TAGS(
             /* sources= */ List.of("exports.c", "xarray.c"),
-            /* roles= */ List.of(
+            /* entryPoints= */ List.of(
                     "arch_prepare_to_swap",
                     "arch_swap_restore",
                     "arch_swap_invalidate_page",
@@ -27,15 +25,15 @@ enum Shim {
                     "mte_save_tags",
                     "copy_highpage",
                     "mte_sync_tags"),
-            TagCalls.knownImports(),
+            TagSandbox.knownImports(),
             /* headers= */ List.of(),
             /* options= */ List.of("-DCONFIG_ARM64", "-DCONFIG_ARM64_MTE", "-DCONFIG_MMU", "-DCONFIG_SWAP")),
 
     /** contpte: {@code contpte.c}, with the tree's own page table headers. */
     TABLES(
             /* sources= */ List.of("exports.c", "flags.c", "mprotect.c"),
-            /* roles= */ List.of("contpte_ptep_get"),
-            TablesInC.knownImports(),
+            /* entryPoints= */ List.of("contpte_ptep_get"),
+            TableImports.knownImports(),
             /* headers= */ List.of(
                     "arch/arm64/include/asm/pgtable.h", "arch/arm64/include/asm/pgtable-hwdef.h",
                     "arch/arm64/include/asm/pgtable-prot.h", "arch/arm64/include/asm/pgtable-types.h",
@@ -59,21 +57,21 @@ enum Shim {
     /** SPARC ADI's tag store: {@code adi_64.c}, without its hypervisor calls. */
     ADI(
             /* sources= */ List.of("exports.c"),
-            /* roles= */ List.of("adi_save_tags", "adi_restore_tags"),
-            AdiInC.knownImports(),
+            /* entryPoints= */ List.of("adi_save_tags", "adi_restore_tags"),
+            AdiSandbox.knownImports(),
             /* headers= */ List.of("arch/sparc/include/asm/adi_64.h", "arch/sparc/include/asm/mmu_64.h"),
             /* options= */ List.of());
 
     private final List<String> sources;
-    private final List<String> roles;
-    private final Set<String> known;
+    private final List<String> entryPoints;
+    private final Set<String> knownImports;
     private final List<String> headers;
     private final List<String> options;
 
-    Shim(List<String> sources, List<String> roles, Set<String> known, List<String> headers, List<String> options) {
+    Shim(List<String> sources, List<String> entryPoints, Set<String> knownImports, List<String> headers, List<String> options) {
         this.sources = sources;
-        this.roles = roles;
-        this.known = known;
+        this.entryPoints = entryPoints;
+        this.knownImports = knownImports;
         this.headers = headers;
         this.options = options;
     }
@@ -85,12 +83,12 @@ enum Shim {
 
     /** The kernel functions that Java calls. A file must define at least one of them to use this shim. */
     List<String> roles() {
-        return roles;
+        return entryPoints;
     }
 
     /** The names of the functions that the C code may import from Java. */
     Set<String> known() {
-        return known;
+        return knownImports;
     }
 
     /** Headers taken from the kernel tree instead of the stubs. */
@@ -106,20 +104,11 @@ enum Shim {
     /** The shim for a file that defines these functions, or null. */
     static @Nullable Shim of(Set<String> functions) {
         for (Shim shim : values()) {
-            if (shim.roles.stream().anyMatch(functions::contains)) {
+            if (shim.entryPoints.stream().anyMatch(functions::contains)) {
                 return shim;
             }
         }
         return null;
-    }
-
-    /** The top of the kernel tree that contains a file, or null. It is recognised by a header that all trees have. */
-    static @Nullable Path tree(Path file) {
-        Path directory = file.toAbsolutePath().normalize().getParent();
-        while (directory != null && !Files.exists(directory.resolve("include/linux/compiler_attributes.h"))) {
-            directory = directory.getParent();
-        }
-        return directory;
     }
 
     /**
@@ -157,7 +146,7 @@ enum Shim {
 
     /** Whether core mm calls the function to save, restore or free the tags of swapped-out pages. */
     static boolean isSwapHook(String name) {
-        return name.startsWith("arch_") && TAGS.roles.contains(name);
+        return name.startsWith("arch_") && TAGS.entryPoints.contains(name);
     }
 
     /** Whether the signature also takes the old PTE. */

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.csource;
 
-import dev.pagetwin.checker.csource.wasm.Clang;
+import dev.pagetwin.checker.csource.coverage.SourceCoverage;
 import dev.pagetwin.checker.csource.wasm.SourceException;
 import dev.pagetwin.checker.model.design.AdiDesign;
 import dev.pagetwin.checker.model.design.Reference;
@@ -18,17 +18,11 @@ import dev.pagetwin.spec.Profile.SaveAt;
 import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.op.Op;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -40,20 +34,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>With a patch, the files are compiled twice. This design runs the patched code. Its <em>base</em> runs the
  * unpatched code, which shows whether a failure is the patch's fault.
- *
- * <p>A <em>shim</em> stands in for the rest of the kernel, and its <em>stubs</em> replace the kernel's headers. A
- * <em>tag store</em> is the code that keeps the tags of swapped-out pages. {@link Bounds} are the sizes of the model
- * machine, and a <em>granule</em> is the part of a page that has one tag.
  */
 public final class SourceDesign implements Design {
     /**
-     * The most swap slots for a tag store in C. More would be too slow, since the checker saves the whole C heap and
-     * reads each slot's tags after every call.
+     * The most swap slots if C code stores the tags of swapped-out pages. More would be too slow, since the checker
+     * saves the whole C heap and reads each slot's tags after every call.
      */
     private static final int MAX_SLOTS = 4096;
 
     /** The most pages that may be in swap at once, for the same reason. */
     private static final int MAX_PAGES_IN_SWAP = 300;
+
+    /** A granule is the part of a page that has one tag, and a byte holds two tags. */
+    private static final int GRANULES_OF_4K_PAGE = 2 * PageTagsForC.MIN_TAG_BYTES;
 
     private final String name;
     // The compiler for each kind of file, or null if no file is of that kind.
@@ -75,7 +68,7 @@ public final class SourceDesign implements Design {
     /** The cached result of {@link #cpus()}; null until it is first called. */
     private volatile @Nullable List<Cpu> cpus;
 
-    private SourceDesign(
+    SourceDesign(
             String name, Map<Shim, SourceCompiler> compilers, @Nullable SourceDesign base, SourceCoverage coverage) {
         this.coverage = coverage;
         this.name = name;
@@ -116,143 +109,10 @@ public final class SourceDesign implements Design {
      */
     public static SourceDesign of(Request request) throws SourceException {
         try {
-            Path directory = Files.createTempDirectory("pagetwin-source");
-            Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(directory)));
-            List<Path> includes = request.includes();
-            for (Path include : includes) {
-                if (!Files.isRegularFile(include)) {
-                    throw new SourceException(include + ": no such file");
-                }
-            }
-            Path linux = request.linux();
-            List<Path> files = request.files().stream()
-                    .map(file -> resolveSource(file, linux))
-                    .toList();
-            // Without a given tree, use the kernel tree that contains the first file. Null if there is none.
-            Path tree = linux == null ? Shim.tree(files.get(0)) : linux;
-            Function<Path, Map<String, String>> applyPatch = request.patch();
-            if (applyPatch == null) {
-                return compileUnpatched(files, includes, tree == null ? List.of() : List.of(tree), directory);
-            }
-            Path root = tree == null ? Path.of("") : tree;
-            Path copies = directory.resolve("patched");
-            PatchedSources patch = new PatchedSources(applyPatch.apply(root), root, copies);
-            // The base has only the files that exist before the patch.
-            List<Path> existing = files.stream().filter(Files::exists).toList();
-            SourceDesign base = existing.isEmpty() ? null : compileBase(existing, includes, root, directory);
-            // Use the patched copy of each file that the patch changes, and add the files that it creates.
-            List<Path> patchedFiles =
-                    new ArrayList<>(files.stream().map(patch::applied).toList());
-            patchedFiles.addAll(patch.addedFiles(patchedFiles));
-            return compile(
-                    patchedFiles, includes, List.of(copies, root), directory.resolve("after"), base, patch.changes());
+            return SourceDesignBuilder.build(request);
         } catch (IOException e) {
             throw new SourceException(String.valueOf(e));
         }
-    }
-
-    /**
-     * Compiles the unpatched files. The user's headers were written for the patched files, and may clash with names
-     * that the base defines itself. So if the base does not compile with them, it is tried without them.
-     */
-    private static SourceDesign compileBase(List<Path> files, List<Path> includes, Path tree, Path directory)
-            throws IOException, SourceException {
-        try {
-            return compileUnpatched(files, includes, List.of(tree), directory.resolve("before"));
-        } catch (SourceException e) {
-            // Dropping the headers cannot help if there are none, or if the stubs lack a name (isLimit).
-            if (includes.isEmpty() || e.isLimit()) {
-                throw e;
-            }
-            return compileUnpatched(files, /* includes= */ List.of(), List.of(tree), directory.resolve("before-alone"));
-        }
-    }
-
-    private static SourceDesign compileUnpatched(
-            List<Path> files, List<Path> includes, List<Path> trees, Path directory)
-            throws IOException, SourceException {
-        return compile(files, includes, trees, directory, /* base= */ null, /* changes= */ List.of());
-    }
-
-    /** Resolves a source file, which may be given relative to the kernel tree. */
-    private static Path resolveSource(Path file, @Nullable Path linux) {
-        return linux == null || Files.exists(file) ? file : linux.resolve(file);
-    }
-
-    /**
-     * Compiles one version of the files, patched or not.
-     *
-     * @param trees the directories to search, in order, for the kernel's headers
-     * @param directory where to build
-     * @param changes what the patch changes in the files; empty for unpatched files
-     */
-    private static SourceDesign compile(
-            List<Path> files,
-            List<Path> includes,
-            List<Path> trees,
-            Path directory,
-            @Nullable SourceDesign base,
-            List<PatchedSources.Change> changes)
-            throws IOException, SourceException {
-        Clang clang = Clang.find();
-        SourceCoverage coverage = new SourceCoverage(changes);
-        Map<Shim, SourceCompiler> compilers = new EnumMap<>(Shim.class);
-        for (Map.Entry<Shim, List<Path>> group : groupByShim(files).entrySet()) {
-            Shim shim = group.getKey();
-            List<Path> groupFiles = group.getValue();
-            SourceCompiler compiler = new SourceCompiler(
-                    clang, shim, directory.resolve(shim.name()), groupFiles, includes, trees, coverage);
-            // Compiles once for a small model, so that errors in the files are reported before any test runs.
-            compiler.build(
-                    switch (shim) {
-                        case TAGS -> TagCalls.defines(TagCalls.MIN_TAG_BYTES);
-                        case TABLES -> TablesInC.defines(/* cont= */ 2);
-                        case ADI -> AdiInC.defines(/* granules= */ 1);
-                    });
-            compilers.put(shim, compiler);
-        }
-        return new SourceDesign(nameFor(files), compilers, base, coverage);
-    }
-
-    /**
-     * Groups the files by the shim that they need. A file that defines no function for Java to call is a helper, and
-     * joins the first group.
-     */
-    private static Map<Shim, List<Path>> groupByShim(List<Path> files) throws IOException, SourceException {
-        Map<Shim, List<Path>> groups = new EnumMap<>(Shim.class);
-        List<Path> helpers = new ArrayList<>();
-        for (Path file : files) {
-            if (!Files.isReadable(file)) {
-                throw new SourceException(file + ": no such file");
-            }
-            Shim shim = Shim.of(new CFile(CFile.textOf(file)).functions().keySet());
-            if (shim == null) {
-                helpers.add(file);
-            } else {
-                groups.computeIfAbsent(shim, key -> new ArrayList<>()).add(file);
-            }
-        }
-        if (groups.isEmpty()) {
-            throw new SourceException(files.get(0) + ": defines no function that pagetwin can call, expected one of "
-                    + Stream.of(Shim.values())
-                            .flatMap(shim -> shim.roles().stream())
-                            .collect(Collectors.joining(", ")));
-        }
-        groups.values().iterator().next().addAll(helpers);
-        return groups;
-    }
-
-    /**
-     * Joins the names of the C files, such as {@code mteswap.c-copypage.c}. Other characters than letters, digits and
-     * dots become dashes, so that a counterexample file can name the design.
-     */
-    private static String nameFor(List<Path> files) {
-        return files.stream()
-                .filter(file -> file.toString().endsWith(".c"))
-                .map(file -> String.valueOf(file.getFileName())
-                        .toLowerCase(Locale.ROOT)
-                        .replaceAll("[^a-z0-9.]+", "-"))
-                .collect(Collectors.joining("-"));
     }
 
     @Override
@@ -271,10 +131,10 @@ public final class SourceDesign implements Design {
 
     @Override
     public @Nullable String skipReason(Bounds bounds) {
-        // A result of null means that the design can run on this machine. Each page size above 4K needs a compilation
-        // of its own, so only powers of two are run. A byte holds the tags of two granules.
-        boolean isAbove4k = bounds.granules() > 2 * TagCalls.MIN_TAG_BYTES;
-        if (isAbove4k && Integer.bitCount(bounds.granules()) > 1) {
+        // Each page size above 4K needs a compilation of its own, so only powers of two are run.
+        boolean isAbove4k = bounds.granules() > GRANULES_OF_4K_PAGE;
+        boolean isPowerOfTwo = Integer.bitCount(bounds.granules()) == 1;
+        if (isAbove4k && !isPowerOfTwo) {
             return "no kernel has pages of this size";
         }
         boolean hasTagStoreInC = adiCompiler != null || (tagsCompiler != null && StoreInC.isIn(tagsCompiler));
@@ -421,24 +281,24 @@ public final class SourceDesign implements Design {
     /** Names the functions and lines that no run has reached so far, and the CPU features that the code has seen. */
     @Override
     public List<String> notes() {
-        return coverage.notes();
+        return coverage.report().notes();
     }
 
     /** Short phrases for what a PASS has not tested. */
     @Override
     public List<String> reservations() {
-        return coverage.reservations();
+        return coverage.report().reservations();
     }
 
     /** Why the runs so far leave the patch untested; empty if every branch that it changes ran. */
     @Override
     public List<String> untested() {
         if (inheritedFailures == null || inheritedFailures.names().isEmpty()) {
-            return coverage.untested();
+            return coverage.report().untested();
         }
         // The base has failures, which may hide bugs of the patch. So only code in passing runs counts as tested.
         coverage.keepOnlyPassingRuns();
-        List<String> reasons = new ArrayList<>(coverage.untested());
+        List<String> reasons = new ArrayList<>(coverage.report().untested());
         if (!reasons.isEmpty()) {
             reasons.add("the runs that the base fails too do not count");
         }
@@ -462,15 +322,5 @@ public final class SourceDesign implements Design {
                             : "Without the patch it " + baseFailure.summary() + ".");
         }
         return lines;
-    }
-
-    /** Deletes a temporary directory, ignoring errors. */
-    private static void delete(Path directory) {
-        try (Stream<Path> paths = Files.walk(directory)) {
-            paths.sorted(Comparator.reverseOrder())
-                    .forEach(path -> path.toFile().delete());
-        } catch (IOException e) {
-            return;
-        }
     }
 }

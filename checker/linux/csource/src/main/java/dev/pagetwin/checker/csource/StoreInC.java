@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.csource;
 
+import dev.pagetwin.checker.csource.coverage.Substitution;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.mte.Mte;
 import dev.pagetwin.impl.page.NibbleTags;
@@ -97,13 +98,13 @@ class StoreInC extends Mte {
 
     @Override
     public boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
-        return callsThatModify().prepare(pfn, slot, /* count= */ 1, /* index= */ 0);
+        return callsThatModify().prepare(pfn, slot, /* folioPages= */ 1, /* pageIndex= */ 0);
     }
 
     @Override
     public boolean prepareToSwapFolio(@PfnNo int head, @SlotNo int slot, int pages) {
         if (savesFolios || pages == 1) {
-            return callsThatModify().prepare(head, slot, pages, /* index= */ 0);
+            return callsThatModify().prepare(head, slot, pages, /* pageIndex= */ 0);
         }
         compiler.coverage().substituted(Substitution.SAVE_BY_PAGE);
         for (int i = 0; i < pages; i++) {
@@ -117,13 +118,13 @@ class StoreInC extends Mte {
 
     @Override
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
-        callsThatModify().restore(slot, pfn, /* count= */ 1, /* index= */ 0);
+        callsThatModify().restore(slot, pfn, /* folioPages= */ 1, /* pageIndex= */ 0);
     }
 
     @Override
     public void swapRestoreFolio(@SlotNo int slot, @PfnNo int head, int pages) {
         if (restoresFolios || pages == 1) {
-            callsThatModify().restore(slot, head, pages, /* index= */ 0);
+            callsThatModify().restore(slot, head, pages, /* pageIndex= */ 0);
             return;
         }
         compiler.coverage().substituted(Substitution.RESTORE_BY_PAGE);

@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.csource;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.csource.coverage.SourceCoverage;
+import dev.pagetwin.checker.csource.coverage.Substitution;
 import dev.pagetwin.checker.csource.wasm.Trap;
 import dev.pagetwin.checker.csource.wasm.WasmInstance;
 import dev.pagetwin.impl.Geometry;
@@ -10,12 +12,9 @@ import dev.pagetwin.impl.arch.contpte.ContpteTables;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.spec.id.Cpu;
-import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.VpnNo;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Implements the model's page table accessors with the kernel's own {@code contpte.c} and {@code asm/pgtable.h}, which
@@ -23,17 +22,15 @@ import java.util.Set;
  *
  * <p>Each accessor calls the C function of the same purpose. When the C code reads or writes a PTE, {@link TableMemory}
  * forwards the access to {@link #read} or {@link #write}. The C code sees the PTEs of all address spaces as one array,
- * with the index {@code mm * PTES_PER_MM + va}. Atomic operations, TLB flushes and questions about the CPU arrive as
- * calls of imported functions.
+ * with the index {@code mm * PTES_PER_MM + va}. Atomic operations, TLB flushes and questions about the CPU go
+ * through {@link TableImports}.
  *
  * <p>In Linux, the caller of an accessor flushes the TLB for the PTEs that it asked to change. Here each accessor
  * includes that flush, as in the Java version. Work that pagetwin does in place of the C code is recorded as a
  * {@link Substitution}, so that the report can say that it was not tested.
  *
- * <p>A <em>contpte block</em> is an aligned run of PTEs that have the bit {@code PTE_CONT}, and may share one TLB
- * entry. The superclass holds the PTEs and the model's TLB: {@code word(mm, va)} reads a raw PTE, and
- * {@code flushed(...)} tells the model of a TLB flush. {@code PteCodec.canonical} normalises a PTE's dirty bits, so
- * that equivalent PTEs are equal. An accessor whose name ends in {@code All} handles {@code count} consecutive PTEs.
+ * <p>The superclass holds the PTEs and the TLB. An accessor whose name ends in {@code All} handles {@code count}
+ * consecutive PTEs.
  */
 final class TablesInC extends ContpteTables implements TableMemory.Entries {
     /** The PTEs per address space in the C code's array. Must match pagetwin's C wrappers around the accessors. */
@@ -41,9 +38,6 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     /** The most address spaces. Must match the C wrappers too. */
     private static final int MAX_MMS = 64;
-
-    /** The virtual page number that the C code sees for the model's page 0. The shift is for 4 KB pages. */
-    private static final int FIRST_USER_PAGE = 0x40000000 >> 12;
 
     /** The size of the sandbox's memory, in WebAssembly's pages of 64 KB. */
     private static final int WASM_PAGES = 3;
@@ -69,26 +63,9 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     private final WasmInstance.Export modifyProtStartPtes;
     private final WasmInstance.Export modifyProtCommitPtes;
 
-    /** The imports that the Java host implements. */
-    static Set<String> knownImports() {
-        return Set.of(
-                "wrong",
-                "unmodelled",
-                "xchg",
-                "cmpxchg",
-                "has_bbml3",
-                "manages_dirty",
-                "feature",
-                "flushed",
-                "sync_tags",
-                "folio_head",
-                "folio_nr_pages",
-                "__ubsan_handle_type_mismatch_v1_abort");
-    }
-
-    /** Compiler defines for {@code cont} PTEs per contpte block. */
-    static List<String> defines(int cont) {
-        return List.of("-DCONFIG_ARM64_CONT_PTE_SHIFT=" + Integer.numberOfTrailingZeros(cont));
+    /** Compiler defines for contpte blocks of this size. */
+    static List<String> defines(int ptesPerBlock) {
+        return List.of("-DCONFIG_ARM64_CONT_PTE_SHIFT=" + Integer.numberOfTrailingZeros(ptesPerBlock));
     }
 
     /**
@@ -96,7 +73,6 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
      * flushed before its block changes size. These CPUs are included only if the C code asks for that feature.
      */
     static List<Cpu> cpus(SourceCompiler compiler) {
-        // calls() names the imported functions that the compiled code uses.
         return compiler.module(defines(REAL_CONT_PTES)).calls().contains("has_bbml3") ? Cpu.ALL : Cpu.STRICTEST;
     }
 
@@ -108,8 +84,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
             throw new IllegalArgumentException(
                     "the C shim supports " + MAX_MMS + " address spaces of " + PTES_PER_MM + " pages");
         }
-        Map<String, WasmInstance.ImportHandler> handlers = kernelImports(frames, arch);
-        handlers.putAll(hardwareImports());
+        Map<String, WasmInstance.ImportHandler> handlers = new TableImports(this, coverage).handlers(frames, arch);
         instance = compiler.sandbox(
                 defines(geometry.cont()), WASM_PAGES, handlers, limits -> new TableMemory(limits, this));
         get = instance.export("get");
@@ -127,72 +102,13 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         modifyProtCommitPtes = instance.export("modify_prot_commit_ptes");
     }
 
-    /**
-     * The imports that stand for other parts of the kernel. {@code wrong} reports a failed assertion, and
-     * {@code unmodelled} reports a feature that the model lacks. The handler of a void function returns 0.
-     */
-    private Map<String, WasmInstance.ImportHandler> kernelImports(Frames frames, ArchHooks arch) {
-        Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
-        handlers.put("wrong", args -> {
-            throw new Trap(stringAt(args[0]));
-        });
-        // clang's -fsanitize=null calls this function when the C code dereferences NULL.
-        handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
-            throw new Trap("NULL pointer dereference");
-        });
-        handlers.put("unmodelled", args -> {
-            throw new Unsupported(stringAt(args[0]));
-        });
-        // In place of mte_sync_tags: for each page, tell the arch hooks that a tagged PTE is being set. The mm and the
-        // address are dummies.
-        handlers.put("sync_tags", args -> {
-            coverage.substituted(Substitution.TAGS_BEFORE_SET);
-            int firstPfn = (int) args[0];
-            long count = args[1];
-            for (int i = 0; i < count; i++) {
-                long pte = PteCodec.present(Ids.pfn(firstPfn + i), Prot.RW, /* tagged= */ true, /* dirty= */ false);
-                arch.setPte(/* mm= */ 0, Ids.vpn(0), pte);
-            }
-            return 0;
-        });
-        handlers.put("folio_head", args -> frames.head(Ids.pfn((int) args[0])));
-        handlers.put("folio_nr_pages", args -> frames.pages(Ids.pfn((int) args[0])));
-        return handlers;
+    // ---- calls from C
+
+    Cpu simulatedCpu() {
+        return cpu();
     }
 
-    /** The imports that stand for instructions and features of the CPU. */
-    private Map<String, WasmInstance.ImportHandler> hardwareImports() {
-        Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
-        handlers.put("xchg", args -> {
-            int index = indexForAtomic(/* address= */ args[0], /* size= */ args[2]);
-            return exchange(mmOf(index), vaOf(index), /* value= */ args[1]);
-        });
-        handlers.put("cmpxchg", args -> {
-            int index = indexForAtomic(/* address= */ args[0], /* size= */ args[3]);
-            return compareAndExchange(mmOf(index), vaOf(index), /* expected= */ args[1], /* value= */ args[2]);
-        });
-        // The C code has flushed the TLB for a range of pages.
-        handlers.put("flushed", args -> {
-            int mm = (int) args[0];
-            int va = (int) args[1] - FIRST_USER_PAGE;
-            int count = (int) args[2];
-            flush(mm, va, count, /* local= */ args[3] != 0, /* devices= */ args[4] != 0);
-            return 0;
-        });
-        // BBML3 is the level of break-before-make at which a block may change its size without being unmapped first.
-        handlers.put("has_bbml3", args -> cpu().bbmLevel() >= Cpu.BBM_WITHOUT_ABORTS ? 1 : 0);
-        // Whether the CPU marks a PTE dirty by itself, without a fault.
-        handlers.put("manages_dirty", args -> cpu().managesDirty() ? 1 : 0);
-        // Records a test for a CPU feature in the coverage. The arguments are the calling function, the feature and the
-        // answer. The answer is returned unchanged.
-        handlers.put("feature", args -> {
-            coverage.askedForFeature(stringAt(args[0]), stringAt(args[1]), /* present= */ args[2] != 0);
-            return args[2];
-        });
-        return handlers;
-    }
-
-    private String stringAt(long address) {
+    String stringAt(long address) {
         return instance.memory().readCString((int) address);
     }
 
@@ -203,7 +119,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
      * @param local whether only this CPU's TLB is flushed
      * @param devices whether the TLBs of devices are flushed too
      */
-    private void flush(int mm, int va, int count, boolean local, boolean devices) {
+    void flushFromC(int mm, int va, int count, boolean local, boolean devices) {
         int first = Math.max(va, 0);
         int pages = Math.min(va + count, vas()) - first;
         if (pages <= 0) {
@@ -215,8 +131,6 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
             flushed(mm, first, pages, devices);
         }
     }
-
-    // ---- PTE accesses from C
 
     /** @throws Trap if the index is outside the page tables */
     @Override
@@ -230,6 +144,14 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         write(mmOf(checkedIndex(index)), vaOf(index), value);
     }
 
+    long exchangePte(int index, long value) {
+        return exchange(mmOf(index), vaOf(index), value);
+    }
+
+    long compareAndExchangePte(int index, long expected, long value) {
+        return compareAndExchange(mmOf(index), vaOf(index), expected, value);
+    }
+
     private static int mmOf(int index) {
         return index / PTES_PER_MM;
     }
@@ -239,7 +161,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     }
 
     /** The index of the PTE that an atomic operation of {@code size} bytes accesses. */
-    private int indexForAtomic(long address, long size) {
+    int indexForAtomic(long address, long size) {
         if (address < TableMemory.TABLES || size != Long.BYTES) {
             throw new Unsupported("an atomic access to something other than a whole PTE");
         }

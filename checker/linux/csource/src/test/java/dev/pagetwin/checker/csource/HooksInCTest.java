@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.csource.coverage.Substitution;
 import dev.pagetwin.checker.csource.wasm.SourceException;
 import dev.pagetwin.checker.model.fixture.Needs;
 import dev.pagetwin.checker.model.random.BatchWorkers;

@@ -1,10 +1,10 @@
-package dev.pagetwin.checker.csource;
+package dev.pagetwin.checker.csource.coverage;
 
 /**
  * The cases in which the harness, pagetwin's code around the user's C, does work in place of that C or changes a call.
  * The C code is not tested for that work, so a result names each case that occurred.
  */
-enum Substitution {
+public enum Substitution {
     SAVE_BY_PAGE(
             "saving a folio page by page",
             "there is no arch_prepare_to_swap, so the harness called mte_save_tags for each page of a large folio, and undid a partial save"),
@@ -49,7 +49,8 @@ enum Substitution {
         return label;
     }
 
-    String explanation() {
+    /** A full sentence, for the notes of a report. */
+    public String explanation() {
         return explanation;
     }
 }

@@ -1,5 +1,6 @@
-package dev.pagetwin.checker.csource;
+package dev.pagetwin.checker.csource.coverage;
 
+import dev.pagetwin.checker.csource.text.CFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import java.io.IOException;
@@ -14,7 +15,7 @@ import java.util.Map;
  * Writes the patched versions of a kernel tree's files to a separate directory, and compares them with the originals.
  * The tree itself is never modified.
  */
-final class PatchedSources {
+public final class PatchedSources {
     private final Path tree;
     private final Path copies;
     private final List<String> names;
@@ -25,8 +26,9 @@ final class PatchedSources {
      * @param texts the patched files by their names in the tree, in ISO 8859-1, so that each character is one byte of
      *     the file
      * @param tree the kernel tree, which is not modified
+     * @throws IOException if a copy cannot be written
      */
-    PatchedSources(Map<String, String> texts, Path tree, Path copies) throws IOException {
+    public PatchedSources(Map<String, String> texts, Path tree, Path copies) throws IOException {
         this.tree = tree.toAbsolutePath().normalize();
         this.copies = copies;
         this.names = List.copyOf(texts.keySet());
@@ -45,7 +47,7 @@ final class PatchedSources {
      * @param functions the functions that are new or changed, or that use a changed macro
      * @param oldBlocks the tokens of each basic block before the patch
      */
-    record Change(
+    public record Change(
             String name,
             Path copy,
             List<SourceFunction> functions,
@@ -53,8 +55,12 @@ final class PatchedSources {
             SourceFile before,
             SourceFile after) {}
 
-    /** The source files in which more than comments and layout changed. */
-    List<Change> changes() throws IOException {
+    /**
+     * The source files in which more than comments and layout changed.
+     *
+     * @throws IOException if a file cannot be read
+     */
+    public List<Change> changes() throws IOException {
         List<Change> changes = new ArrayList<>();
         List<String> sourceNames =
                 names.stream().filter(name -> name.matches(".*\\.[chS]")).toList();
@@ -88,7 +94,7 @@ final class PatchedSources {
     }
 
     /** The patched copy of a file, or the file itself if unchanged. */
-    Path applied(Path file) {
+    public Path applied(Path file) {
         Path absolute = file.toAbsolutePath().normalize();
         Path copy = copies.resolve(absolute.startsWith(tree) ? tree.relativize(absolute) : file);
         return Files.exists(copy) ? copy : file;
@@ -98,7 +104,7 @@ final class PatchedSources {
      * Returns the files that the patch adds and that must be compiled with {@code files}: all new headers, and the new
      * C files in the directory of one of {@code files}.
      */
-    List<Path> addedFiles(List<Path> files) {
+    public List<Path> addedFiles(List<Path> files) {
         return names.stream()
                 .filter(name -> !Files.exists(tree.resolve(name)))
                 .map(copies::resolve)

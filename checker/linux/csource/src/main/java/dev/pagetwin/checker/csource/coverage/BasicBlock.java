@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.csource;
+package dev.pagetwin.checker.csource.coverage;
 
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
@@ -9,7 +9,7 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * A run of statements in a C function that execute together. {@link SourceCoverage} inserts one call at the start of
+ * A run of statements in a C function that execute together. {@link ProbeTable} inserts one call at the start of
  * each block, to record that the block ran.
  *
  * <p>A block begins at the start of the function, after a branch or a label, or after the end of a branch. A
@@ -24,7 +24,7 @@ record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> un
     static List<BasicBlock> of(SourceFunction function) {
         List<Unit> body = function.body();
         List<BasicBlock> blocks = new ArrayList<>();
-        blocks.add(new BasicBlock(body.get(0), List.of(), /* isBody= */ false, new ArrayList<>()));
+        blocks.add(new BasicBlock(body.get(0), List.of(), /* isBracelessBody= */ false, new ArrayList<>()));
         // The nesting depths of the open do loops. The "while" that ends such a loop begins no block.
         Deque<Integer> depthsOfDo = new ArrayDeque<>();
         List<String> guard = List.of();

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.csource;
+package dev.pagetwin.checker.csource.coverage;
 
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
@@ -13,10 +13,10 @@ import java.util.Set;
  * Finds the macros, constants and variables that a patch adds or changes, and tells which of them no test has used.
  *
  * <p>A definition has no code of its own, so line coverage cannot see it. It counts as tested when a basic block that
- * mentions it has run. The block may also mention it indirectly, through other definitions. {@link SourceCoverage}
+ * mentions it has run. The block may also mention it indirectly, through other definitions. {@link CoverageReport}
  * supplies the tokens of the blocks that ran.
  */
-final class ChangedDefinitions {
+public final class ChangedDefinitions {
     private record Definition(Path file, Unit unit) {}
 
     private final List<Definition> changed = new ArrayList<>();
@@ -34,9 +34,12 @@ final class ChangedDefinitions {
             List<Unit> units = change.after().units();
             for (int i = 0; i < units.size(); i++) {
                 Unit unit = units.get(i);
-                // Below, remove() succeeds if the unpatched file had the same definition.
                 boolean isGuard = i > 0 && isIncludeGuard(units.get(i - 1), unit);
-                if (unit.is(Unit.Kind.DEFINITION) && !oldUnits.remove(unit.words()) && !isType(unit) && !isGuard) {
+                if (!unit.is(Unit.Kind.DEFINITION)) {
+                    continue;
+                }
+                boolean existedBefore = oldUnits.remove(unit.words());
+                if (!existedBefore && !isType(unit) && !isGuard) {
                     changed.add(new Definition(change.copy(), unit));
                 }
             }
@@ -49,7 +52,8 @@ final class ChangedDefinitions {
 
     private static boolean isType(Unit unit) {
         List<String> words = unit.words();
-        return !isMacro(unit) && (words.contains("typedef") || words.contains("{") && !words.contains("="));
+        boolean hasMemberList = words.contains("{") && !words.contains("=");
+        return !isMacro(unit) && (words.contains("typedef") || hasMemberList);
     }
 
     /** Whether the two units are {@code #ifndef NAME} and {@code #define NAME}. */
@@ -67,7 +71,8 @@ final class ChangedDefinitions {
         return code.replaceAll("[\\s\\\\]", "");
     }
 
-    boolean isEmpty() {
+    /** Whether the patch changes no definition. */
+    public boolean isEmpty() {
         return changed.isEmpty();
     }
 
@@ -77,7 +82,7 @@ final class ChangedDefinitions {
     }
 
     /** Takes the output of the preprocessor, with its {@code #define} lines. */
-    void preprocessed(String text) {
+    public void preprocessed(String text) {
         text.lines().filter(line -> line.startsWith("#define")).forEach(line -> activeMacros.add(withoutSpaces(line)));
     }
 
@@ -104,12 +109,12 @@ final class ChangedDefinitions {
     }
 
     /** The changed definitions of these files that no code has used, such as {@code PTE_MASK (pgtable.h:40)}. */
-    List<String> unused(Set<Path> files, Set<String> wordsThatRan) {
+    List<String> unused(Set<Path> files, Set<String> tokensThatRan) {
         List<String> labels = new ArrayList<>();
         for (Definition definition : changed) {
             Unit unit = definition.unit();
             boolean active = !isMacro(unit) || activeMacros.contains(withoutSpaces(unit));
-            boolean used = active && !Collections.disjoint(namesOf(definition), wordsThatRan);
+            boolean used = active && !Collections.disjoint(namesOf(definition), tokensThatRan);
             if (!used && files.contains(definition.file())) {
                 labels.add(unit.name() + " (" + definition.file().getFileName() + ":" + unit.first() + ")");
             }

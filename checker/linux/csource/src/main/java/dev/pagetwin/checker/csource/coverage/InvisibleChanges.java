@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.csource;
+package dev.pagetwin.checker.csource.coverage;
 
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Finds the changes of a patch whose effect no run in the model can show. {@link SourceCoverage} reports them as
+ * Finds the changes of a patch whose effect no run in the model can show. {@link CoverageReport} reports them as
  * untested. There are three kinds:
  *
  * <ul>

@@ -1,0 +1,153 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.csource.wasm.Trap;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.arch.ArchEnv;
+import dev.pagetwin.impl.page.NibbleTags;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * The tags of the model's pages, as SPARC's load and store instructions see them in an {@link AdiSandbox}.
+ *
+ * <p>The C code sees one tag for each <em>block</em> of a page, and the model has one tag for each <em>granule</em>. If
+ * a page has more blocks than granules, the granules repeat: block {@code b} has the tag of granule
+ * {@code b % granules}.
+ */
+final class AdiBlockTags {
+    /** The bytes that one tag covers. Real hardware has 64-byte blocks. Ours are smaller, like the model's pages. */
+    static final int BLOCK_BYTES = 8;
+
+    /** A scratch PFN outside the model. Restoring to it reveals the tags saved for an address. */
+    static final int SCRATCH_PFN = 1 << 16;
+
+    /**
+     * The fewest blocks in a page. A byte holds two tags, so the tags of the smallest page take {@link #BLOCK_BYTES}
+     * bytes. With fewer blocks, the kernel would round the size of a small tag buffer down to zero.
+     */
+    private static final int MIN_BLOCKS = 2 * BLOCK_BYTES;
+
+    private static final int TAG_MASK = 0xf;
+
+    private final ArchEnv env;
+
+    /** A buffer for the tags of one page of the model, two granules to a byte. */
+    private final byte[] packedTags;
+
+    /** The tags that were last restored to the page {@link #SCRATCH_PFN}, two granules to a byte. */
+    private final byte[] scratchTags;
+
+    /**
+     * The tag of each block of the pages that the running hook has written to, by PFN. The C code writes one block at a
+     * time, so the model gets these tags only when the hook ends.
+     */
+    private final Map<Integer, byte[]> pendingBlockTags = new HashMap<>();
+
+    AdiBlockTags(ArchEnv env) {
+        this.env = env;
+        this.packedTags = new byte[env.geometry().tagBytes()];
+        this.scratchTags = new byte[packedTags.length];
+    }
+
+    /**
+     * Returns {@code PAGE_SHIFT} for the smallest page that has a block for each granule, and at least
+     * {@link #MIN_BLOCKS}.
+     */
+    static int pageShift(int granules) {
+        int leastBytes = BLOCK_BYTES * Math.max(MIN_BLOCKS, granules);
+        return Integer.SIZE - Integer.numberOfLeadingZeros(leastBytes - 1); // log2, rounded up
+    }
+
+    /** The size of a page in the C code. */
+    static int pageBytes(int granules) {
+        return 1 << pageShift(granules);
+    }
+
+    /** Returns the tag at a physical address, including what the running hook has written so far. */
+    long loadTag(int address) {
+        byte[] blocks = pendingBlockTags.get(pfnOf(address));
+        return blocks != null ? blocks[blockOf(address)] : tagInModel(pfnOf(address), blockOf(address));
+    }
+
+    /** The tag that the model has for a block of a page. The scratch page starts with all tags 0. */
+    private byte tagInModel(int pfn, int block) {
+        if (pfn == SCRATCH_PFN) {
+            return 0;
+        }
+        int granule = block % env.geometry().granules();
+        env.readTags(Ids.pfn(pfn), packedTags);
+        return (byte) NibbleTags.get(packedTags, /* base= */ 0, granule);
+    }
+
+    /** Records the tag, which has four bits, that the C code stores at a physical address. */
+    void storeTag(int address, int tag) {
+        byte[] blocks = pendingBlockTags.computeIfAbsent(pfnOf(address), this::blockTagsInModel);
+        blocks[blockOf(address)] = (byte) (tag & TAG_MASK);
+    }
+
+    /** Returns the tag of each block of a page, as the model has them now. */
+    private byte[] blockTagsInModel(int pfn) {
+        int granules = env.geometry().granules();
+        byte[] blocks = new byte[pageBytes(granules) / BLOCK_BYTES];
+        if (pfn != SCRATCH_PFN) {
+            env.readTags(Ids.pfn(pfn), packedTags);
+            for (int block = 0; block < blocks.length; block++) {
+                int granule = block % granules;
+                blocks[block] = (byte) NibbleTags.get(packedTags, /* base= */ 0, granule);
+            }
+        }
+        return blocks;
+    }
+
+    private int pfnOf(int address) {
+        return address >>> pageShift(env.geometry().granules());
+    }
+
+    private int blockOf(int address) {
+        int pageMask = pageBytes(env.geometry().granules()) - 1;
+        return (address & pageMask) / BLOCK_BYTES;
+    }
+
+    void discardPendingStores() {
+        pendingBlockTags.clear();
+    }
+
+    /** Hands the tags that the running hook has stored to the model. */
+    void commitPendingStores() {
+        pendingBlockTags.forEach(this::writeBack);
+    }
+
+    /**
+     * Hands a page's new tags to the model. All blocks that stand for one granule must agree. The tags of the scratch
+     * page go to {@link #scratchTags} instead, and are not checked.
+     */
+    private void writeBack(int pfn, byte[] blocks) {
+        int granules = env.geometry().granules();
+        byte[] packed = pfn == SCRATCH_PFN ? scratchTags : packedTags;
+        Arrays.fill(packed, (byte) 0);
+        for (int granule = 0; granule < granules; granule++) {
+            NibbleTags.set(packed, /* base= */ 0, granule, blocks[granule]);
+        }
+        if (pfn == SCRATCH_PFN) {
+            return;
+        }
+        for (int block = granules; block < blocks.length; block++) {
+            if (blocks[block] != blocks[block % granules]) {
+                throw new Trap("restores tags that no page had");
+            }
+        }
+        env.writeTags(Ids.pfn(pfn), packedTags);
+    }
+
+    void clearScratchPage() {
+        Arrays.fill(scratchTags, (byte) 0);
+    }
+
+    /** Writes the tags of the scratch page to {@code out}, one byte per granule. */
+    void readScratchPage(byte[] out) {
+        for (int granule = 0; granule < out.length; granule++) {
+            out[granule] = (byte) NibbleTags.get(scratchTags, /* base= */ 0, granule);
+        }
+    }
+}

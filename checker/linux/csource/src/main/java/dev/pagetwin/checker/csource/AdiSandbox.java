@@ -1,0 +1,205 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.csource.coverage.SourceCoverage;
+import dev.pagetwin.checker.csource.coverage.Substitution;
+import dev.pagetwin.checker.csource.wasm.Trap;
+import dev.pagetwin.checker.csource.wasm.WasmInstance;
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.arch.ArchEnv;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import run.endive.runtime.ByteArrayMemory;
+
+/**
+ * The WebAssembly sandbox in which {@link AdiInC} runs SPARC's {@code adi_64.c}. This class implements what the C code
+ * calls: memory allocation, locks, and the instructions that load and store tags.
+ *
+ * <p>At the end of each call, it takes a snapshot of the C state. A search uses snapshots to return to earlier states.
+ */
+final class AdiSandbox {
+    /** The size in pages of the kernel's largest tag buffer. */
+    private static final int BUFFER_PAGES = 8;
+
+    /** Heap bytes for whatever else a patched file allocates. */
+    private static final int SPARE_HEAP_BYTES = 0x10000;
+
+    /** {@code ASI_MCD_REAL}: the address space identifier (ASI) with which a load or store reaches the tags. */
+    private static final int TAG_ASI = 0x90;
+
+    private final ArchEnv env;
+    private final SourceCoverage coverage;
+    private final AdiBlockTags blockTags;
+    private final WasmInstance instance;
+    private final LocksInC locks;
+    private final Heap heap;
+
+    /** The C code's heap and lock orders after the latest call. */
+    private long[] snapshot = LocksInC.SNAPSHOT_AT_BOOT;
+
+    /** Whether the running call only reads saved tags for the checker, and will be rolled back. */
+    private boolean isInspecting;
+
+    /** Whether the model may make the allocations of the running call fail. */
+    private boolean allocationsMayFail;
+
+    @SuppressWarnings("nullness:method.invocation") // no callback runs before construction completes
+    AdiSandbox(SourceCompiler compiler, ArchEnv env, boolean reportsLeaks) {
+        this.env = env;
+        this.coverage = compiler.coverage();
+        this.blockTags = new AdiBlockTags(env);
+        int heapBytes = heapBytes(env.geometry());
+        this.instance = compiler.sandbox(
+                defines(env.geometry().granules()),
+                Heap.wasmPagesFor(heapBytes),
+                importHandlers(),
+                ByteArrayMemory::new);
+        this.locks = new LocksInC(instance.memory()::readCString);
+        instance.export("start").call();
+        // Saved tags can look like pointers into a buffer, so only the start of an allocation is taken for a pointer.
+        this.heap = Heap.in(instance, heapBytes, Heap.PointerTargets.TO_START);
+        if (!reportsLeaks) {
+            heap.ignoreLeaks();
+        }
+    }
+
+    /** Compiler defines for the given number of granules per page. */
+    static List<String> defines(int granules) {
+        return List.of("-DPAGE_SHIFT=" + AdiBlockTags.pageShift(granules), "-DPT_ADI_BLOCK=" + AdiBlockTags.BLOCK_BYTES);
+    }
+
+    /** Room in each mm for a page of descriptors, and for a tag buffer per virtual page. */
+    private static int heapBytes(Geometry geometry) {
+        int pages = geometry.mms() * (1 + geometry.vas() * BUFFER_PAGES);
+        return (pages << AdiBlockTags.pageShift(geometry.granules())) + SPARE_HEAP_BYTES;
+    }
+
+    // ---- calls into C, and snapshots
+
+    long call(String function, long... arguments) {
+        blockTags.discardPendingStores();
+        return instance.export(function).call(arguments);
+    }
+
+    /** Like {@link #call}, but the model may inject allocation failures. */
+    long callWithFailingAllocations(String function, long... arguments) {
+        allocationsMayFail = true;
+        try {
+            return call(function, arguments);
+        } finally {
+            allocationsMayFail = false;
+        }
+    }
+
+    /**
+     * Writes the tags that are saved for a virtual page to {@code out}, one byte per granule. They are read by
+     * restoring them to a scratch page. That call does not count for coverage, and its changes to the heap are undone.
+     */
+    void peekSavedTags(int mm, int va, byte[] out) {
+        isInspecting = true;
+        blockTags.clearScratchPage();
+        heap.rollBack(() -> instance.inspect(() -> call("restore", mm, va, AdiBlockTags.SCRATCH_PFN)));
+        isInspecting = false;
+        blockTags.readScratchPage(out);
+    }
+
+    long[] snapshot() {
+        return snapshot;
+    }
+
+    void load(long[] saved) {
+        locks.loadLockOrders(saved);
+        heap.load(LocksInC.heapPartOf(saved));
+        snapshot = saved;
+    }
+
+    // ---- calls from C
+
+    /** The imports that the Java host implements. */
+    static Set<String> knownImports() {
+        return Set.of(
+                "alloc",
+                "free",
+                "done",
+                "lock",
+                "unlock",
+                "pt_asm_ldxa",
+                "pt_asm_stxa",
+                "pt_asm_membar",
+                "__ubsan_handle_type_mismatch_v1_abort");
+    }
+
+    /**
+     * Implements the functions that the C code imports. The functions named {@code pt_asm_*} replace inline assembly
+     * (see {@link AsmCalls}), and {@code done} is called at the end of each hook. The handler of a void function
+     * returns 0.
+     */
+    private Map<String, WasmInstance.ImportHandler> importHandlers() {
+        Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
+        handlers.put("alloc", args -> alloc((int) args[0]));
+        handlers.put("free", args -> {
+            int address = (int) args[0];
+            int freedBytes = heap.free(address);
+            locks.forgetLocksIn(address, freedBytes);
+            return 0;
+        });
+        handlers.put("lock", args -> locks.lock((int) args[0], (int) args[1], (int) args[2], isInspecting) ? 1 : 0);
+        handlers.put("unlock", args -> {
+            locks.unlock((int) args[0], (int) args[1]);
+            return 0;
+        });
+        handlers.put("done", args -> endHook());
+        // clang's -fsanitize=null calls this function when the C code dereferences NULL.
+        handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
+            throw new Trap("NULL pointer dereference");
+        });
+
+        // SPARC's barrier, its load ldxa(address, asi), and its store stxa(value, address, asi).
+        handlers.put("pt_asm_membar", args -> 0);
+        handlers.put("pt_asm_ldxa", args -> {
+            requireTagAsi(args[1]);
+            return blockTags.loadTag((int) args[0]);
+        });
+        handlers.put("pt_asm_stxa", args -> {
+            requireTagAsi(args[2]);
+            blockTags.storeTag(/* address= */ (int) args[1], /* tag= */ (int) args[0]);
+            return 0;
+        });
+        return handlers;
+    }
+
+    /** Allocates from the C heap. Returns the address, or NULL for an injected failure. */
+    private long alloc(int bytes) {
+        if (!allocationsMayFail && !isInspecting) {
+            // Tell the coverage report that the failure of this allocation is never tested.
+            coverage.substituted(Substitution.RELIABLE_ALLOCATION);
+        }
+        boolean injectsFailure = allocationsMayFail && !env.allocTagBuffer();
+        if (injectsFailure) {
+            return Heap.NULL;
+        }
+        int address = heap.alloc(bytes);
+        if (address == Heap.NULL) {
+            throw new Unsupported("out of memory: the C code holds more than " + heapBytes(env.geometry()) + " bytes");
+        }
+        return address;
+    }
+
+    /** Checks that no lock is held, hands the written tags to the model, and takes a snapshot of the C state. */
+    private long endHook() {
+        locks.requireNoneHeld();
+        blockTags.commitPendingStores();
+        if (!isInspecting) {
+            snapshot = locks.appendLockOrders(heap.save());
+        }
+        return 0;
+    }
+
+    private static void requireTagAsi(long asi) {
+        if (asi != TAG_ASI) {
+            throw new Unsupported("accesses another address space than ASI_MCD_REAL");
+        }
+    }
+}

@@ -1,0 +1,155 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.csource.wasm.Trap;
+import java.util.Arrays;
+import run.endive.runtime.Memory;
+
+/**
+ * The allocator of a {@link Heap}. It divides the heap into chunks of 16 bytes, and gives consecutive chunks to each
+ * allocation. An allocation is identified by the index of its first chunk.
+ */
+final class HeapChunks {
+    static final int CHUNK_BYTES = 16;
+
+    /** The result of {@link #chunkOf} and {@link #allocationAround} if there is no such chunk. */
+    static final int NO_CHUNK = -1;
+
+    /** The value of {@link #sizeAt} for a free chunk. */
+    private static final int FREE = 0;
+
+    /** The value of {@link #sizeAt} for each chunk of an allocation except the first. */
+    private static final int INTERIOR = -1;
+
+    /** Poison for freed memory, to expose use after free. */
+    private static final byte POISON_BYTE = 0x6b;
+
+    private final Memory memory;
+
+    /** For each chunk: the size in bytes of the allocation that starts there, or {@link #FREE} or {@link #INTERIOR}. */
+    private final int[] sizeAt;
+
+    private int liveAllocations;
+
+    /** All chunks from this index on are free. */
+    private int chunksTouched;
+
+    HeapChunks(Memory memory, int heapBytes) {
+        this.memory = memory;
+        this.sizeAt = new int[heapBytes / CHUNK_BYTES];
+    }
+
+    /** First-fit {@code kzalloc}. Returns NULL if the heap is full. */
+    int alloc(int bytes) {
+        int chunksNeeded = chunksFor(bytes);
+        int start = 0;
+        while (start + chunksNeeded <= sizeAt.length) {
+            int freeChunks = 0;
+            while (freeChunks < chunksNeeded && sizeAt[start + freeChunks] == FREE) {
+                freeChunks++;
+            }
+            if (freeChunks == chunksNeeded) {
+                markAllocated(start, bytes);
+                memory.fill((byte) 0, addressOf(start), addressOf(start + chunksNeeded));
+                return addressOf(start);
+            }
+            // Go on behind the chunk that is in use.
+            start += freeChunks + 1;
+        }
+        return Heap.NULL;
+    }
+
+    private void markAllocated(int start, int bytes) {
+        // A size of 0 would mean FREE, so record at least 1.
+        sizeAt[start] = Math.max(1, bytes);
+        Arrays.fill(sizeAt, start + 1, start + chunksFor(bytes), INTERIOR);
+        liveAllocations++;
+        chunksTouched = Math.max(chunksTouched, start + chunksFor(bytes));
+    }
+
+    /** {@code kfree}. Returns the size of the freed chunks in bytes. */
+    int free(int address) {
+        int start = chunkOf(address);
+        if (start == NO_CHUNK || !startsAllocation(start) || address != addressOf(start)) {
+            boolean isAlreadyFree = start != NO_CHUNK && sizeAt[start] == FREE;
+            throw new Trap(isAlreadyFree ? "double kfree" : "kfree of an invalid pointer");
+        }
+        int end = start + chunksFor(sizeAt[start]);
+        memory.fill(POISON_BYTE, addressOf(start), addressOf(end));
+        Arrays.fill(sizeAt, start, end, FREE);
+        liveAllocations--;
+        return (end - start) * CHUNK_BYTES;
+    }
+
+    /** Forgets all allocations, but leaves the memory as it is. */
+    void forgetAll() {
+        Arrays.fill(sizeAt, 0, chunksTouched, FREE);
+        liveAllocations = 0;
+        chunksTouched = 0;
+    }
+
+    /** Allocates behind all chunks that were used so far, without clearing the memory. Returns the address. */
+    int append(int bytes) {
+        int start = chunksTouched;
+        markAllocated(start, bytes);
+        return addressOf(start);
+    }
+
+    /** Runs calls into C, and then restores all allocations and their contents. */
+    void runAndUndo(Runnable calls) {
+        byte[] contents = memory.readBytes(Heap.BASE, chunksTouched * CHUNK_BYTES);
+        int[] sizes = Arrays.copyOf(sizeAt, chunksTouched);
+        int allocations = liveAllocations;
+        calls.run();
+        memory.write(Heap.BASE, contents, 0, contents.length);
+        // Free the chunks that the calls have newly used, and restore the entries of the other chunks.
+        Arrays.fill(sizeAt, sizes.length, chunksTouched, FREE);
+        System.arraycopy(sizes, 0, sizeAt, 0, sizes.length);
+        chunksTouched = sizes.length;
+        liveAllocations = allocations;
+    }
+
+    /** The first chunk of the allocation whose chunks contain this address, or {@link #NO_CHUNK}. */
+    int allocationAround(int address) {
+        int chunk = chunkOf(address);
+        if (chunk == NO_CHUNK || sizeAt[chunk] == FREE) {
+            return NO_CHUNK;
+        }
+        while (sizeAt[chunk] == INTERIOR) {
+            chunk--;
+        }
+        return chunk;
+    }
+
+    boolean startsAllocation(int chunk) {
+        return sizeAt[chunk] > 0;
+    }
+
+    /** The size in bytes of the allocation that starts at this chunk. */
+    int bytesOf(int allocation) {
+        return sizeAt[allocation];
+    }
+
+    int liveAllocations() {
+        return liveAllocations;
+    }
+
+    /** The index from which on all chunks are free. */
+    int chunksTouched() {
+        return chunksTouched;
+    }
+
+    /** The number of chunks that an allocation takes. Even an allocation of 0 bytes takes one. */
+    static int chunksFor(int bytes) {
+        return Math.max(1, (bytes + CHUNK_BYTES - 1) / CHUNK_BYTES);
+    }
+
+    static int addressOf(int chunk) {
+        return Heap.BASE + chunk * CHUNK_BYTES;
+    }
+
+    /** The index of the chunk that contains an address, or {@link #NO_CHUNK} if the address is outside the heap. */
+    private int chunkOf(int address) {
+        int offset = address - Heap.BASE;
+        return offset < 0 || offset >= sizeAt.length * CHUNK_BYTES ? NO_CHUNK : offset / CHUNK_BYTES;
+    }
+}

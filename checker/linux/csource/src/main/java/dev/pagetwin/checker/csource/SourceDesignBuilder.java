@@ -1,0 +1,192 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.csource.coverage.PatchedSources;
+import dev.pagetwin.checker.csource.coverage.SourceCoverage;
+import dev.pagetwin.checker.csource.text.CFile;
+import dev.pagetwin.checker.csource.wasm.Clang;
+import dev.pagetwin.checker.csource.wasm.SourceException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Compiles the files of a {@link SourceDesign.Request}, for {@link SourceDesign#of}. With a patch, the files are
+ * compiled twice: first without the patch, which gives the base, and then from patched copies.
+ */
+final class SourceDesignBuilder {
+    private SourceDesignBuilder() {}
+
+    /** Compiles in a temporary directory, which is deleted when the JVM exits. */
+    static SourceDesign build(SourceDesign.Request request) throws IOException, SourceException {
+        Path directory = Files.createTempDirectory("pagetwin-source");
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(directory)));
+        List<Path> includes = request.includes();
+        for (Path include : includes) {
+            if (!Files.isRegularFile(include)) {
+                throw new SourceException(include + ": no such file");
+            }
+        }
+        Path linux = request.linux();
+        List<Path> files =
+                request.files().stream().map(file -> resolveSource(file, linux)).toList();
+        Path tree = linux == null ? kernelTreeContaining(files.get(0)) : linux;
+        Function<Path, Map<String, String>> applyPatch = request.patch();
+        if (applyPatch == null) {
+            return compileUnpatched(files, includes, tree == null ? List.of() : List.of(tree), directory);
+        }
+        return compilePatched(files, includes, tree == null ? Path.of("") : tree, applyPatch, directory);
+    }
+
+    /** Resolves a source file, which may be given relative to the kernel tree. */
+    private static Path resolveSource(Path file, @Nullable Path linux) {
+        return linux == null || Files.exists(file) ? file : linux.resolve(file);
+    }
+
+    /** The top of the kernel tree that contains a file, or null. It is recognised by a header that all trees have. */
+    private static @Nullable Path kernelTreeContaining(Path file) {
+        Path directory = file.toAbsolutePath().normalize().getParent();
+        while (directory != null && !Files.exists(directory.resolve("include/linux/compiler_attributes.h"))) {
+            directory = directory.getParent();
+        }
+        return directory;
+    }
+
+    private static SourceDesign compilePatched(
+            List<Path> files,
+            List<Path> includes,
+            Path tree,
+            Function<Path, Map<String, String>> applyPatch,
+            Path directory)
+            throws IOException, SourceException {
+        Path copies = directory.resolve("patched");
+        PatchedSources patch = new PatchedSources(applyPatch.apply(tree), tree, copies);
+        // The base has only the files that exist before the patch.
+        List<Path> existing = files.stream().filter(Files::exists).toList();
+        SourceDesign base = existing.isEmpty() ? null : compileBase(existing, includes, tree, directory);
+        // Use the patched copy of each file that the patch changes, and add the files that it creates.
+        List<Path> patchedFiles =
+                new ArrayList<>(files.stream().map(patch::applied).toList());
+        patchedFiles.addAll(patch.addedFiles(patchedFiles));
+        return compile(
+                patchedFiles, includes, List.of(copies, tree), directory.resolve("after"), base, patch.changes());
+    }
+
+    /**
+     * Compiles the unpatched files. The user's headers were written for the patched files, and may clash with names
+     * that the base defines itself. So if the base does not compile with them, it is tried without them.
+     */
+    private static SourceDesign compileBase(List<Path> files, List<Path> includes, Path tree, Path directory)
+            throws IOException, SourceException {
+        try {
+            return compileUnpatched(files, includes, List.of(tree), directory.resolve("before"));
+        } catch (SourceException e) {
+            // Dropping the headers cannot help if there are none, or if the stubs lack a name.
+            if (includes.isEmpty() || e.isLimit()) {
+                throw e;
+            }
+            return compileUnpatched(files, /* includes= */ List.of(), List.of(tree), directory.resolve("before-alone"));
+        }
+    }
+
+    private static SourceDesign compileUnpatched(
+            List<Path> files, List<Path> includes, List<Path> trees, Path directory)
+            throws IOException, SourceException {
+        return compile(files, includes, trees, directory, /* base= */ null, /* changes= */ List.of());
+    }
+
+    /**
+     * Compiles one version of the files, patched or not.
+     *
+     * @param trees the directories to search, in order, for the kernel's headers
+     * @param directory where to build
+     * @param changes what the patch changes in the files; empty for unpatched files
+     */
+    private static SourceDesign compile(
+            List<Path> files,
+            List<Path> includes,
+            List<Path> trees,
+            Path directory,
+            @Nullable SourceDesign base,
+            List<PatchedSources.Change> changes)
+            throws IOException, SourceException {
+        Clang clang = Clang.find();
+        SourceCoverage coverage = new SourceCoverage(changes);
+        Map<Shim, SourceCompiler> compilers = new EnumMap<>(Shim.class);
+        for (Map.Entry<Shim, List<Path>> group : groupByShim(files).entrySet()) {
+            Shim shim = group.getKey();
+            List<Path> groupFiles = group.getValue();
+            SourceCompiler compiler = new SourceCompiler(
+                    clang, shim, directory.resolve(shim.name()), groupFiles, includes, trees, coverage);
+            // Compiles once for a small model, so that errors in the files are reported before any test runs.
+            compiler.build(
+                    switch (shim) {
+                        case TAGS -> TagSandbox.defines(PageTagsForC.MIN_TAG_BYTES);
+                        case TABLES -> TablesInC.defines(/* ptesPerBlock= */ 2);
+                        case ADI -> AdiSandbox.defines(/* granules= */ 1);
+                    });
+            compilers.put(shim, compiler);
+        }
+        return new SourceDesign(nameFor(files), compilers, base, coverage);
+    }
+
+    /**
+     * Groups the files by the shim that they need. A file that defines no function for Java to call is a helper, and
+     * joins the first group.
+     */
+    private static Map<Shim, List<Path>> groupByShim(List<Path> files) throws IOException, SourceException {
+        Map<Shim, List<Path>> groups = new EnumMap<>(Shim.class);
+        List<Path> helpers = new ArrayList<>();
+        for (Path file : files) {
+            if (!Files.isReadable(file)) {
+                throw new SourceException(file + ": no such file");
+            }
+            Shim shim = Shim.of(new CFile(CFile.textOf(file)).functions().keySet());
+            if (shim == null) {
+                helpers.add(file);
+            } else {
+                groups.computeIfAbsent(shim, key -> new ArrayList<>()).add(file);
+            }
+        }
+        if (groups.isEmpty()) {
+            throw new SourceException(files.get(0) + ": defines no function that pagetwin can call, expected one of "
+                    + Stream.of(Shim.values())
+                            .flatMap(shim -> shim.roles().stream())
+                            .collect(Collectors.joining(", ")));
+        }
+        groups.values().iterator().next().addAll(helpers);
+        return groups;
+    }
+
+    /**
+     * Joins the names of the C files, such as {@code mteswap.c-copypage.c}. Other characters than letters, digits and
+     * dots become dashes, so that a counterexample file can name the design.
+     */
+    private static String nameFor(List<Path> files) {
+        return files.stream()
+                .filter(file -> file.toString().endsWith(".c"))
+                .map(file -> String.valueOf(file.getFileName())
+                        .toLowerCase(Locale.ROOT)
+                        .replaceAll("[^a-z0-9.]+", "-"))
+                .collect(Collectors.joining("-"));
+    }
+
+    /** Deletes a temporary directory, ignoring errors. */
+    private static void delete(Path directory) {
+        try (Stream<Path> paths = Files.walk(directory)) {
+            paths.sorted(Comparator.reverseOrder())
+                    .forEach(path -> path.toFile().delete());
+        } catch (IOException e) {
+            return;
+        }
+    }
+}

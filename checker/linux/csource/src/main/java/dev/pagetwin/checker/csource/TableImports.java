@@ -1,0 +1,122 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.csource.coverage.SourceCoverage;
+import dev.pagetwin.checker.csource.coverage.Substitution;
+import dev.pagetwin.checker.csource.wasm.Trap;
+import dev.pagetwin.checker.csource.wasm.WasmInstance;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.page.Frames;
+import dev.pagetwin.spec.id.Cpu;
+import dev.pagetwin.spec.id.Prot;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Implements the functions that the page table code in {@link TablesInC} calls: other parts of the kernel, atomic
+ * instructions, TLB flushes, and questions about the CPU. The handler of a void function returns 0.
+ */
+final class TableImports {
+    /** The virtual page number that the C code sees for the model's page 0. The shift is for 4 KB pages. */
+    private static final int FIRST_USER_PAGE = 0x40000000 >> 12;
+
+    private final TablesInC tables;
+    private final SourceCoverage coverage;
+
+    TableImports(TablesInC tables, SourceCoverage coverage) {
+        this.tables = tables;
+        this.coverage = coverage;
+    }
+
+    /** The imports that the Java host implements. */
+    static Set<String> knownImports() {
+        return Set.of(
+                "wrong",
+                "unmodelled",
+                "xchg",
+                "cmpxchg",
+                "has_bbml3",
+                "manages_dirty",
+                "feature",
+                "flushed",
+                "sync_tags",
+                "folio_head",
+                "folio_nr_pages",
+                "__ubsan_handle_type_mismatch_v1_abort");
+    }
+
+    /** The handlers of all imports, by name. */
+    Map<String, WasmInstance.ImportHandler> handlers(Frames frames, ArchHooks arch) {
+        Map<String, WasmInstance.ImportHandler> handlers = kernelImports(frames, arch);
+        handlers.putAll(hardwareImports());
+        return handlers;
+    }
+
+    /**
+     * The imports that stand for other parts of the kernel. {@code wrong} reports a failed assertion, and
+     * {@code unmodelled} reports a feature that the model lacks.
+     */
+    private Map<String, WasmInstance.ImportHandler> kernelImports(Frames frames, ArchHooks arch) {
+        Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
+        handlers.put("wrong", args -> {
+            throw new Trap(tables.stringAt(args[0]));
+        });
+        // clang's -fsanitize=null calls this function when the C code dereferences NULL.
+        handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
+            throw new Trap("NULL pointer dereference");
+        });
+        handlers.put("unmodelled", args -> {
+            throw new Unsupported(tables.stringAt(args[0]));
+        });
+        // In place of mte_sync_tags: for each page, tell the arch hooks that a tagged PTE is being set. The mm and the
+        // address are dummies.
+        handlers.put("sync_tags", args -> {
+            coverage.substituted(Substitution.TAGS_BEFORE_SET);
+            int firstPfn = (int) args[0];
+            long count = args[1];
+            for (int i = 0; i < count; i++) {
+                long pte = PteCodec.present(Ids.pfn(firstPfn + i), Prot.RW, /* tagged= */ true, /* dirty= */ false);
+                arch.setPte(/* mm= */ 0, Ids.vpn(0), pte);
+            }
+            return 0;
+        });
+        handlers.put("folio_head", args -> frames.head(Ids.pfn((int) args[0])));
+        handlers.put("folio_nr_pages", args -> frames.pages(Ids.pfn((int) args[0])));
+        return handlers;
+    }
+
+    /** The imports that stand for instructions and features of the CPU. */
+    private Map<String, WasmInstance.ImportHandler> hardwareImports() {
+        Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
+        handlers.put("xchg", args -> {
+            int index = tables.indexForAtomic(/* address= */ args[0], /* size= */ args[2]);
+            return tables.exchangePte(index, /* value= */ args[1]);
+        });
+        handlers.put("cmpxchg", args -> {
+            int index = tables.indexForAtomic(/* address= */ args[0], /* size= */ args[3]);
+            return tables.compareAndExchangePte(index, /* expected= */ args[1], /* value= */ args[2]);
+        });
+        // The C code has flushed the TLB for a range of pages.
+        handlers.put("flushed", args -> {
+            int mm = (int) args[0];
+            int va = (int) args[1] - FIRST_USER_PAGE;
+            int count = (int) args[2];
+            tables.flushFromC(mm, va, count, /* local= */ args[3] != 0, /* devices= */ args[4] != 0);
+            return 0;
+        });
+        // BBML3 is the level of break-before-make at which a block may change its size without being unmapped first.
+        handlers.put("has_bbml3", args -> tables.simulatedCpu().bbmLevel() >= Cpu.BBM_WITHOUT_ABORTS ? 1 : 0);
+        // Whether the CPU marks a PTE dirty by itself, without a fault.
+        handlers.put("manages_dirty", args -> tables.simulatedCpu().managesDirty() ? 1 : 0);
+        // Records a test for a CPU feature in the coverage. The arguments are the calling function, the feature and the
+        // answer. The answer is returned unchanged.
+        handlers.put("feature", args -> {
+            coverage.askedForFeature(tables.stringAt(args[0]), tables.stringAt(args[1]), /* present= */ args[2] != 0);
+            return args[2];
+        });
+        return handlers;
+    }
+}

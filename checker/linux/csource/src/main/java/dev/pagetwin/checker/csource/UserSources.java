@@ -1,0 +1,159 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.csource.coverage.SourceCoverage;
+import dev.pagetwin.checker.csource.text.CFile;
+import dev.pagetwin.checker.csource.wasm.SourceException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The C files and headers that one {@link SourceCompiler} compiles, and what they define and use.
+ *
+ * <p>The constructor also fills the {@link IncludeDirectory}: with the shim's files, the few real kernel headers that
+ * the shim needs, and the user's own headers.
+ */
+final class UserSources {
+    private final Shim shim;
+    private final IncludeDirectory includeDirectory;
+
+    /** The C files, in the order in which they were given. */
+    private final List<Path> cFiles = new ArrayList<>();
+
+    private final Map<Path, CFile> parsedFiles = new HashMap<>();
+
+    /** The headers from the tree and from the user. */
+    private final List<CFile> headers = new ArrayList<>();
+
+    /** Whether one of the user's files or headers has a trylock. */
+    private boolean hasTrylock;
+
+    /** The parameters are those of {@link SourceCompiler}'s constructor. */
+    UserSources(
+            Shim shim,
+            Path directory,
+            List<Path> sourceFiles,
+            List<Path> includes,
+            List<Path> trees,
+            SourceCoverage coverage)
+            throws IOException, SourceException {
+        this.shim = shim;
+        this.includeDirectory = new IncludeDirectory(directory);
+        // The headers to copy, each with the path that gives its name in an #include.
+        Map<Path, String> headerNames = new LinkedHashMap<>();
+        for (Path file : sourceFiles) {
+            hasTrylock |= CFile.textOf(file).contains("_trylock");
+            if (file.toString().endsWith(".h")) {
+                headerNames.put(file, file.toString());
+            } else {
+                cFiles.add(file);
+                parsedFiles.put(file, new CFile(CFile.textOf(file)));
+            }
+        }
+        includeDirectory.addShim(shim);
+        for (String header : shim.headers()) {
+            Path from = trees.stream()
+                    .map(tree -> tree.resolve(header))
+                    .filter(Files::isReadable)
+                    .findFirst()
+                    .orElseThrow(() -> new SourceException(sourceFiles.get(0) + ": needs " + header
+                            + " from its kernel tree; name the tree with --tree"));
+            headerNames.put(from, header);
+        }
+        List<Path> compiled = new ArrayList<>(cFiles);
+        compiled.addAll(headerNames.keySet());
+        coverage.addAll(compiled);
+        for (Map.Entry<Path, String> header : headerNames.entrySet()) {
+            String text = CFile.textOf(header.getKey());
+            includeDirectory.addHeader(header.getValue(), coverage.instrument(header.getKey(), text));
+            headers.add(new CFile(text));
+        }
+        for (Path include : includes) {
+            hasTrylock |= CFile.textOf(include).contains("_trylock");
+            coverage.addBuildNote("the names from " + include.getFileName() + " are yours, not the kernel's");
+        }
+        headers.addAll(includeDirectory.writeUserIncludes(includes, headers));
+    }
+
+    IncludeDirectory includeDirectory() {
+        return includeDirectory;
+    }
+
+    List<Path> cFiles() {
+        return cFiles;
+    }
+
+    /** The C files and the headers. */
+    List<CFile> allParsedFiles() {
+        List<CFile> allFiles = new ArrayList<>(parsedFiles.values());
+        allFiles.addAll(headers);
+        return allFiles;
+    }
+
+    CFile parsed(Path file) {
+        CFile parsedFile = parsedFiles.get(file);
+        if (parsedFile == null) {
+            throw new IllegalArgumentException(file + " is not one of the files");
+        }
+        return parsedFile;
+    }
+
+    boolean hasTrylock() {
+        return hasTrylock;
+    }
+
+    /** Maps the names of all defined functions to their signatures. */
+    Map<String, String> functions() {
+        Map<String, String> functions = new HashMap<>();
+        parsedFiles.values().forEach(file -> functions.putAll(file.functions()));
+        return functions;
+    }
+
+    /** The functions of a file that the export wrappers, the headers or the other files may call. */
+    Set<String> calledFromOutside(Path file) {
+        Set<String> namesUsedOutside = new HashSet<>(shim.roles());
+        headers.forEach(header -> namesUsedOutside.addAll(header.wordsOfCode()));
+        cFiles.stream()
+                .filter(other -> !other.equals(file))
+                .forEach(other -> namesUsedOutside.addAll(parsed(other).wordsOfCode()));
+        Map<String, String> allFunctions = functions();
+        Set<String> called = new HashSet<>(parsed(file).functions().keySet());
+        called.removeIf(name -> !namesUsedOutside.contains(name) && !EntryPoints.isCalled(name, allFunctions));
+        return called;
+    }
+
+    /** Returns a problem for each entry point whose parameters pagetwin cannot supply. The caller may add more. */
+    MissingNames problemsWithSignatures() {
+        MissingNames missing = new MissingNames();
+        EntryPoints.unknownSignatures(functions())
+                .forEach((name, problem) -> missing.addOther(locationOf(name) + problem));
+        return missing;
+    }
+
+    /** Where the C files first mention a name, such as {@code mteswap.c:57: }. Empty if no C file mentions it. */
+    String locationOf(String name) {
+        return cFiles.stream()
+                .filter(file -> parsed(file).lineOf(name) > 0)
+                .findFirst()
+                .map(file -> file + ":" + parsed(file).lineOf(name) + ": ")
+                .orElse("");
+    }
+
+    /** Appends the text of a source line to its location, such as {@code mteswap.c:57}, if it is in a C file. */
+    String withSourceText(String location) {
+        for (Path file : cFiles) {
+            if (location.startsWith(file.getFileName() + ":")) {
+                int lineNumber = Integer.parseInt(location.substring(location.lastIndexOf(':') + 1));
+                return location + "  " + parsed(file).line(lineNumber);
+            }
+        }
+        return location;
+    }
+}

@@ -1,0 +1,207 @@
+package dev.pagetwin.checker.csource.coverage;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Describes what the tests recorded by a {@link SourceCoverage} have not reached. There are three texts: the full
+ * {@link #notes}, their short form {@link #reservations}, and the {@link #untested} changes of the patch.
+ */
+public final class CoverageReport {
+    /** The model calls this function in the middle of a PTE update, as another CPU might. The notes say if it ran. */
+    private static final String LOCKLESS_READER = "contpte_ptep_get_lockless";
+
+    private static final String NO_BATCH = "never called with a count above 1: ";
+
+    private final ProbeTable probes;
+    private final Set<Integer> probesHit;
+    private final List<PatchedSources.Change> changes;
+    private final ChangedDefinitions definitions;
+
+    /** Says for each test of a CPU feature whether the code ran with the feature, without it, or both. */
+    private final List<String> featureNotes;
+
+    private final Set<String> buildNotes;
+    private final Set<Substitution> substitutions;
+
+    CoverageReport(
+            ProbeTable probes,
+            Set<Integer> probesHit,
+            List<PatchedSources.Change> changes,
+            ChangedDefinitions definitions,
+            List<String> featureNotes,
+            Set<String> buildNotes,
+            Set<Substitution> substitutions) {
+        this.probes = probes;
+        this.probesHit = probesHit;
+        this.changes = changes;
+        this.definitions = definitions;
+        this.featureNotes = featureNotes;
+        this.buildNotes = buildNotes;
+        this.substitutions = substitutions;
+    }
+
+    /**
+     * Returns the full remarks for a report: the CPU features with which code ran, the functions and lines that never
+     * ran, and what pagetwin did in place of the C code.
+     */
+    public List<String> notes() {
+        Stream<ProbedFunction> locklessReaders = reportedFunctions()
+                .filter(probed -> probed.function().name().equals(LOCKLESS_READER) && wasCalled(probed));
+        List<String> notes = new ArrayList<>();
+        addListing(notes, "ran as another CPU's lockless reader: ", locklessReaders.map(ProbedFunction::label));
+        notes.addAll(featureNotes);
+        addListing(notes, "never called: ", uncalledFunctions().map(ProbedFunction::label));
+        addListing(notes, NO_BATCH, functionsWithoutBatch().map(ProbedFunction::label));
+        addListing(notes, "lines that never ran: ", linesNotRun(/* onlyChanged= */ false));
+        notes.addAll(buildNotes);
+        notes.add("long and pointers have 32 bits here, so a truncation of the kernel's 64 is not seen");
+        substitutions.stream().sorted().forEach(substitution -> notes.add(substitution.explanation()));
+        addListing(notes, "effects that the model cannot see: ", inertCalls());
+        return notes;
+    }
+
+    /**
+     * Returns the caveats for the summary of a PASS. They are a short form of {@link #notes}, with only the first few
+     * names of each kind.
+     */
+    public List<String> reservations() {
+        // List the exported functions before the static (local) functions. A static function often goes uncalled only
+        // because the exported function that calls it was never called.
+        Stream<ProbedFunction> uncalled = uncalledFunctions()
+                .sorted(Comparator.comparing(probed -> probed.function().local()));
+        List<String> parts = new ArrayList<>(buildNotes);
+        List<String> leftToHarness = Stream.concat(
+                        substitutions.stream().sorted().map(Substitution::label), inertCalls())
+                .toList();
+        if (!leftToHarness.isEmpty()) {
+            parts.add("left to the harness: " + Phrases.first(1, leftToHarness));
+        }
+        addShortListing(parts, "never called: ", namesOf(uncalled));
+        addShortListing(parts, NO_BATCH, namesOf(functionsWithoutBatch()));
+        addShortListing(parts, "lines that never ran: ", linesNotRun(/* onlyChanged= */ false));
+        return parts;
+    }
+
+    /** Why the patch is not fully tested; empty if every block that it changes ran. */
+    public List<String> untested() {
+        Stream<ProbedFunction> neverCalled = uncalledFunctions().filter(ProbedFunction::isChanged);
+        Stream<ProbedFunction> neverBatched = functionsWithoutBatch().filter(ProbedFunction::changesUseOfCount);
+        Stream<String> notCompiled =
+                changes.stream().filter(change -> !isCompiled(change)).map(PatchedSources.Change::name);
+        Stream<String> invisible = changes.stream().filter(this::isCompiled).flatMap(InvisibleChanges::in);
+
+        List<String> reasons = new ArrayList<>();
+        addListing(reasons, "changed by the patch but never called: ", neverCalled.map(ProbedFunction::label));
+        addListing(reasons, "changed by the patch but never ran: ", linesNotRun(/* onlyChanged= */ true));
+        addListing(reasons, "changed by the patch but " + NO_BATCH, neverBatched.map(ProbedFunction::label));
+        addListing(reasons, "changed by the patch but not compiled: ", notCompiled);
+        addListing(reasons, "changed by the patch but never used: ", unusedChangedDefinitions());
+        addListing(reasons, "changed by the patch, but the model cannot see the effect: ", invisible);
+        return reasons;
+    }
+
+    private boolean isCompiled(PatchedSources.Change change) {
+        return probes.files().contains(change.copy());
+    }
+
+    /** The changed macros, constants and variables that are mentioned by no code that ran. */
+    private Stream<String> unusedChangedDefinitions() {
+        Set<String> used = new HashSet<>(tokensThatRan());
+        // Linux announces an arch function with "#define f f", so calling the function counts as a use of that macro.
+        reportedFunctions()
+                .filter(this::wasCalled)
+                .forEach(probed -> used.addAll(probed.function().signature().words()));
+        return definitions.unused(probes.files(), used).stream();
+    }
+
+    /** The functions that reports may mention. */
+    private Stream<ProbedFunction> reportedFunctions() {
+        return probes.functions().filter(ProbedFunction::isReported);
+    }
+
+    private boolean wasCalled(ProbedFunction probed) {
+        return probesHit.contains(probed.firstProbe());
+    }
+
+    private Stream<ProbedFunction> uncalledFunctions() {
+        return reportedFunctions().filter(probed -> !wasCalled(probed));
+    }
+
+    /** The functions that take a count and were called, but never with a count above 1. */
+    private Stream<ProbedFunction> functionsWithoutBatch() {
+        return reportedFunctions()
+                .filter(probed ->
+                        probed.countParameter() != null && wasCalled(probed) && !probesHit.contains(probed.batchProbe()));
+    }
+
+    /**
+     * The line ranges of the blocks that never ran, although their function was called. An example is
+     * {@code mteswap.c:57-59}.
+     */
+    private Stream<String> linesNotRun(boolean onlyChanged) {
+        List<String> places = new ArrayList<>();
+        for (ProbedFunction probed : reportedFunctions().filter(this::wasCalled).toList()) {
+            // Block 0 is the function's entry, which has run.
+            for (int block = 1; block < probed.blocks().size(); block++) {
+                boolean ran = probesHit.contains(probed.probeOfBlock(block));
+                if (!ran && (!onlyChanged || probed.changedBlocks().get(block))) {
+                    places.add(probed.file().getFileName() + ":"
+                            + probed.blocks().get(block).lines());
+                }
+            }
+        }
+        return places.stream();
+    }
+
+    /** The calls that ran but have no effect in the model, such as barriers and cache flushes. */
+    private Stream<String> inertCalls() {
+        return InertCalls.among(tokensThatRan()).stream().distinct().sorted();
+    }
+
+    /**
+     * The tokens of the blocks that ran. For each function that was called, the tokens of its variable declarations
+     * ({@link Unit#structural}) are added too.
+     */
+    private List<String> tokensThatRan() {
+        List<String> words = new ArrayList<>();
+        for (ProbedFunction probed : probes.functions().toList()) {
+            for (int i = 0; i < probed.blocks().size(); i++) {
+                if (probesHit.contains(probed.probeOfBlock(i))) {
+                    words.addAll(probed.blocks().get(i).words());
+                }
+            }
+            if (wasCalled(probed)) {
+                probed.function().body().stream().filter(Unit::structural).forEach(unit -> words.addAll(unit.words()));
+            }
+        }
+        return words;
+    }
+
+    private static Stream<String> namesOf(Stream<ProbedFunction> functions) {
+        return functions.map(probed -> probed.function().name());
+    }
+
+    /** Adds one line with the title and the names, unless there are no names. */
+    private static void addListing(List<String> lines, String title, Stream<String> names) {
+        String joined = names.collect(Collectors.joining(", "));
+        if (!joined.isEmpty()) {
+            lines.add(title + joined);
+        }
+    }
+
+    /** Like {@link #addListing}, but shortens a long list to its first two names. */
+    private static void addShortListing(List<String> lines, String title, Stream<String> names) {
+        List<String> listed = names.toList();
+        if (!listed.isEmpty()) {
+            lines.add(title + Phrases.first(2, listed));
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package dev.pagetwin.checker.csource.coverage;
+
+import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
+import java.nio.file.Path;
+import java.util.BitSet;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A C function with coverage probes. It has one probe for each basic block, and a last one that fires for a
+ * <em>batch</em>: a call whose count of pages or PTEs is above 1. The probes have consecutive numbers.
+ *
+ * @param firstProbe the number of the probe at the function's entry
+ * @param isChanged whether the patch adds or changes the function
+ * @param isReported whether reports mention the function. An unchanged function of a header is not reported. It gets
+ *     probes only so that we can tell whether it has used a macro or variable that the patch changes
+ * @param changedBlocks the indices of the blocks that the patch adds, or whose code or condition it changes
+ * @param countParameter the parameter that counts pages or PTEs, if the function is exported and has one
+ */
+record ProbedFunction(
+        int firstProbe,
+        Path file,
+        SourceFunction function,
+        boolean isChanged,
+        boolean isReported,
+        List<BasicBlock> blocks,
+        BitSet changedBlocks,
+        @Nullable String countParameter) {
+    int probeOfBlock(int blockIndex) {
+        return firstProbe + blockIndex;
+    }
+
+    int batchProbe() {
+        return firstProbe + blocks.size();
+    }
+
+    int probeCount() {
+        return blocks.size() + 1;
+    }
+
+    /** The C text of a block's probe. The entry block also has the probe for a batch. */
+    String probeCall(int blockIndex) {
+        String call = "pt_enter(" + probeOfBlock(blockIndex) + ")";
+        boolean isEntry = blockIndex == 0;
+        return isEntry && countParameter != null
+                ? call + "; if (" + countParameter + " > 1) pt_enter(" + batchProbe() + ")"
+                : call;
+    }
+
+    /** Whether a changed block mentions the count. If so, the patch is tested only once a batch has run. */
+    boolean changesUseOfCount() {
+        String parameter = countParameter;
+        return parameter != null
+                && changedBlocks.stream()
+                        .anyMatch(block -> blocks.get(block).words().contains(parameter));
+    }
+
+    /** Whether {@code other}, from another parse of the file, is the same function: same name, same line. */
+    boolean isSameAs(SourceFunction other) {
+        return function.signature().last() == other.signature().last()
+                && function.name().equals(other.name());
+    }
+
+    /** The function and its place, such as {@code mte_save_tags (mteswap.c:24)}. */
+    String label() {
+        return function.name() + " (" + file.getFileName() + ":" + function.first() + ")";
+    }
+}

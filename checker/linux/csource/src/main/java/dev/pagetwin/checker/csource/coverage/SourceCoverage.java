@@ -1,0 +1,169 @@
+package dev.pagetwin.checker.csource.coverage;
+
+import dev.pagetwin.checker.csource.text.CFile;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Records which parts of the user's C code the tests have run. The compiler inserts a <em>probe</em>, the call
+ * {@code pt_enter(number)}, at the start of each basic block, and the sandboxes report the probes that fire.
+ *
+ * <ol>
+ *   <li>{@link #addAll} numbers the blocks of the files, in a {@link ProbeTable}.
+ *   <li>{@link #instrument} inserts the probes.
+ *   <li>At run time the probes call {@link #hit}.
+ *   <li>{@link #report} describes what never ran.
+ * </ol>
+ */
+public final class SourceCoverage {
+    /** A function's test for a CPU feature. */
+    private record FeatureTest(String function, String feature) {
+        String describe(Set<Boolean> answers) {
+            if (answers.size() > 1) {
+                return function + " ran with and without " + feature;
+            }
+            return function + (answers.contains(Boolean.TRUE) ? " ran only with " : " ran only without ") + feature;
+        }
+    }
+
+    private final List<PatchedSources.Change> changes;
+
+    /** The macros, constants and variables that the patch changes. */
+    private final ChangedDefinitions definitions;
+
+    private final ProbeTable probes;
+
+    /** The numbers of the probes that have fired. */
+    private final Set<Integer> probesHit = ConcurrentHashMap.newKeySet();
+
+    /** The probes that have fired in at least one run that passed. */
+    private final Set<Integer> hitInPassingRuns = ConcurrentHashMap.newKeySet();
+
+    /** The probes that have fired in the run that this thread is making. */
+    @SuppressWarnings("nullness:type.argument") // withInitial ensures that get() never returns null
+    private final ThreadLocal<BitSet> hitInThisRun = ThreadLocal.withInitial(BitSet::new);
+
+    /** The answers that each test for a CPU feature has got so far. */
+    private final Map<FeatureTest, Set<Boolean>> featureTests = new ConcurrentHashMap<>();
+
+    /** The kinds of work that pagetwin has done in place of the C code. */
+    private final Set<Substitution> substitutions = ConcurrentHashMap.newKeySet();
+
+    /** Remarks on how the build departs from the user's files, for example that only part of a file was compiled. */
+    private final Set<String> buildNotes = new ConcurrentSkipListSet<>();
+
+    /** Takes the changes of the patch; none without a patch. */
+    public SourceCoverage(List<PatchedSources.Change> changes) {
+        this.changes = changes;
+        this.definitions = new ChangedDefinitions(changes);
+        this.probes = new ProbeTable(changes);
+    }
+
+    // ---- while compiling
+
+    /**
+     * Registers files that are compiled together.
+     *
+     * @throws IOException if a file cannot be read
+     */
+    public void addAll(List<Path> files) throws IOException {
+        for (Path file : files) {
+            definitions.learn(SourceFile.of(file.toString(), CFile.textOf(file)));
+        }
+        Set<String> changedNames = definitions.names();
+        for (Path file : files) {
+            probes.addFile(file, changedNames);
+        }
+    }
+
+    /** Inserts the probes into the text of a registered file, or into an excerpt with the same line numbers. */
+    public String instrument(Path file, String text) {
+        return probes.instrument(file, text);
+    }
+
+    /** The number of probes. */
+    public int size() {
+        return probes.probeCount();
+    }
+
+    /** The macros, constants and variables that the patch changes. */
+    public ChangedDefinitions definitions() {
+        return definitions;
+    }
+
+    /** Records a way in which the build differs from compiling the user's files as they are. */
+    public void addBuildNote(String note) {
+        buildNotes.add(note);
+    }
+
+    // ---- while running
+
+    /** Records that a block has run. Thread-safe. */
+    public void hit(int id) {
+        probesHit.add(id);
+        hitInThisRun.get().set(id);
+    }
+
+    /** Records that pagetwin has done some work in place of the C code. Thread-safe. */
+    public void substituted(Substitution substitution) {
+        // This is called very often, and a lookup is cheaper than an add.
+        if (!substitutions.contains(substitution)) {
+            substitutions.add(substitution);
+        }
+    }
+
+    /** Records that a function has asked whether the CPU has a feature. Thread-safe. */
+    public void askedForFeature(String function, String feature, boolean present) {
+        featureTests
+                .computeIfAbsent(new FeatureTest(function, feature), unused -> ConcurrentHashMap.newKeySet())
+                .add(present);
+    }
+
+    /** Ends the run of this thread. If the run has passed, {@link #keepOnlyPassingRuns} will keep its coverage. */
+    public void runEnded(boolean passed) {
+        if (passed) {
+            hitInThisRun.get().stream().forEach(hitInPassingRuns::add);
+        }
+        hitInThisRun.remove();
+    }
+
+    /**
+     * Forgets the blocks that ran only in failed runs. Used when runs fail without the patch too, since the unpatched
+     * code's failure may hide a bug of the patch in those blocks.
+     */
+    public void keepOnlyPassingRuns() {
+        probesHit.retainAll(hitInPassingRuns);
+    }
+
+    /**
+     * Runs a trial and returns its result, but forgets the coverage that it adds. Failures in a trial are not reported,
+     * so the code that it runs must not count as tested.
+     */
+    public boolean uncounted(BooleanSupplier trial) {
+        Set<Integer> before = Set.copyOf(probesHit);
+        Set<Substitution> substitutedBefore = Set.copyOf(substitutions);
+        boolean result = trial.getAsBoolean();
+        probesHit.retainAll(before);
+        substitutions.retainAll(substitutedBefore);
+        return result;
+    }
+
+    // ---- afterwards
+
+    /** Describes the coverage so far. */
+    public CoverageReport report() {
+        List<String> featureNotes = featureTests.entrySet().stream()
+                .map(test -> test.getKey().describe(test.getValue()))
+                .sorted()
+                .toList();
+        return new CoverageReport(probes, probesHit, changes, definitions, featureNotes, buildNotes, substitutions);
+    }
+}
