@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * Replaces each inline assembly statement in LLVM IR with a call to {@code pt_asm_MNEMONIC}.
  *
  * <p>SPARC assembly cannot be compiled to WebAssembly. After this rewrite, an instruction such as {@code ldxa} is a
- * call of the imported function {@code pt_asm_ldxa}, which {@link AdiInC} implements in Java.
+ * call of the imported function {@code pt_asm_ldxa}, which {@link AdiSandbox} implements in Java.
  */
 final class AsmCalls {
     static final String PREFIX = "pt_asm_";
@@ -35,6 +35,41 @@ final class AsmCalls {
 
     private AsmCalls() {}
 
+    /** Returns the rewritten IR, with a declaration of each function that it now calls. */
+    static String of(String ir) {
+        Map<String, String> declarationsByName = new LinkedHashMap<>();
+        List<String> lines = new ArrayList<>();
+        for (String line : ir.lines().toList()) {
+            lines.add(rewriteLine(line, declarationsByName));
+        }
+        return String.join("\n", lines) + "\n" + String.join("\n", declarationsByName.values()) + "\n";
+    }
+
+    /** Replaces the assembly in a line with a call, and declares the called function. Other lines stay as they are. */
+    private static String rewriteLine(String line, Map<String, String> declarationsByName) {
+        Matcher asm = ASM.matcher(line);
+        String template = asm.find() ? String.valueOf(asm.group(3)) : "";
+        if (template.isEmpty()) {
+            return line;
+        }
+        String callKeyword = String.valueOf(asm.group(1));
+        String returnType = String.valueOf(asm.group(2));
+        String arguments = String.valueOf(asm.group(5));
+        String restOfLine = String.valueOf(asm.group(6));
+        String name = nameOf(template);
+        declarationsByName.put(name, "declare " + returnType + " @" + name + "(" + typesOf(arguments) + ")");
+        return line.substring(0, asm.start()) + callKeyword + " " + returnType + " @" + name + "(" + arguments + ")"
+                + restOfLine;
+    }
+
+    /** Turns arguments such as {@code i32 %5, i32 144} into their types, {@code i32, i32}. */
+    private static String typesOf(String arguments) {
+        return Stream.of(arguments.split(",\\s*"))
+                .filter(argument -> !argument.isEmpty())
+                .map(argument -> VALUE.matcher(argument).replaceFirst(""))
+                .collect(Collectors.joining(", "));
+    }
+
     /**
      * Returns the function's name for an assembly template, in which the IR writes a tab as {@code \09} and a newline
      * as {@code \0A}. A template with several instructions, or with unexpected operands, gets a name that Java does not
@@ -46,33 +81,10 @@ final class AsmCalls {
             if (!instruction.isBlank()) {
                 String mnemonic = instruction.strip().split("\\W", 2)[0];
                 String operands = instruction.replace(" ", "").substring(mnemonic.length());
-                boolean usual = operands.equals(OPERANDS.getOrDefault(mnemonic, operands));
-                mnemonics.add(usual ? mnemonic : mnemonic + "_with_other_operands");
+                boolean hasExpectedOperands = operands.equals(OPERANDS.getOrDefault(mnemonic, operands));
+                mnemonics.add(hasExpectedOperands ? mnemonic : mnemonic + "_with_other_operands");
             }
         }
         return PREFIX + String.join("_", mnemonics);
-    }
-
-    /** Returns the rewritten IR. */
-    static String of(String text) {
-        Map<String, String> declared = new LinkedHashMap<>();
-        String calls = text.lines()
-                .map(line -> {
-                    Matcher asm = ASM.matcher(line);
-                    if (!asm.find() || String.valueOf(asm.group(3)).isEmpty()) {
-                        return line;
-                    }
-                    String name = nameOf(String.valueOf(asm.group(3)));
-                    String arguments = String.valueOf(asm.group(5));
-                    List<String> types = Stream.of(arguments.split(",\\s*"))
-                            .filter(parameter -> !parameter.isEmpty())
-                            .map(parameter -> VALUE.matcher(parameter).replaceFirst(""))
-                            .toList();
-                    declared.put(name, "declare " + asm.group(2) + " @" + name + "(" + String.join(", ", types) + ")");
-                    return line.substring(0, asm.start()) + asm.group(1) + " " + asm.group(2) + " @" + name + "("
-                            + arguments + ")" + asm.group(6);
-                })
-                .collect(Collectors.joining("\n"));
-        return calls + "\n" + String.join("\n", declared.values()) + "\n";
     }
 }

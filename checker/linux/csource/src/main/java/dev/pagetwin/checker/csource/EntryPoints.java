@@ -13,7 +13,10 @@ import java.util.TreeMap;
  * folio, a swap entry and a count are all the same type, so the linker would let a call with wrong arguments through.
  */
 final class EntryPoints {
-    /** Maps each arm64 function to the hook of core mm that it replaces, if the files do not define that hook. */
+    /**
+     * If the files do not define a hook of core mm, pagetwin calls an arm64 function in its place. This maps each such
+     * fallback function to its hook.
+     */
     static final Map<String, String> FALLBACKS = Map.of(
             "mte_save_tags", "arch_prepare_to_swap",
             "mte_restore_tags", "arch_swap_restore",
@@ -46,11 +49,13 @@ final class EntryPoints {
         String list = signature.substring(signature.lastIndexOf('(') + 1, signature.lastIndexOf(')'));
         List<String> types = new ArrayList<>();
         for (String parameter : list.split(",", -1)) {
+            // Drop the qualifiers and the name: "const struct page * to" becomes "struct page *".
             String type = parameter
                     .replaceAll("\\b(const|__\\w+_unused) ", "")
                     .strip()
                     .replaceFirst(" \\w+$", "");
-            types.add(type.matches("((unsigned|int|long|pgoff_t|size_t|u32) ?)+") ? "int" : type);
+            boolean isInteger = type.matches("((unsigned|int|long|pgoff_t|size_t|u32) ?)+");
+            types.add(isInteger ? "int" : type);
         }
         return String.join(", ", types);
     }
@@ -63,7 +68,9 @@ final class EntryPoints {
 
     /** Whether an export wrapper calls {@code name}. {@code functions} has the signatures of all defined functions. */
     static boolean isCalled(String name, Map<String, String> functions) {
-        return PARAMETERS.containsKey(name) && !functions.containsKey(FALLBACKS.getOrDefault(name, ""));
+        String hook = FALLBACKS.get(name);
+        boolean isUnneededFallback = hook != null && functions.containsKey(hook);
+        return PARAMETERS.containsKey(name) && !isUnneededFallback;
     }
 
     /** A line for each entry point whose parameters the wrappers cannot supply, by its name. */

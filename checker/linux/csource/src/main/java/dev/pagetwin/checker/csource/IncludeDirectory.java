@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * The directory that {@link SourceCompiler} gives to clang as its only include path, in place of the kernel's headers.
+ * The directory that {@link ModuleBuilder} gives to clang as its only include path, in place of the kernel's headers.
  *
  * <p>The subdirectory {@code pt} has pagetwin's own files: the sources of a {@link Shim}, and its stub header
  * {@code kernel.h}, which imitates the kernel's API. A few real headers are copied from the kernel tree. Every other
@@ -80,11 +80,11 @@ record IncludeDirectory(Path root) {
         List<CFile> parsed = new ArrayList<>();
         for (Path include : includes) {
             CFile header = new CFile(CFile.textOf(include));
-            StringBuilder place = Collections.disjoint(needed, header.definedNames()) ? late : early;
+            StringBuilder includeList = Collections.disjoint(needed, header.definedNames()) ? late : early;
             // Each object file gets a copy of what the header defines, and the linker must keep only one.
             header.globalNames()
-                    .forEach(name -> place.append("#pragma weak ").append(name).append('\n'));
-            place.append("#include \"").append(include.toAbsolutePath()).append("\"\n");
+                    .forEach(name -> includeList.append("#pragma weak ").append(name).append('\n'));
+            includeList.append("#include \"").append(include.toAbsolutePath()).append("\"\n");
             parsed.add(header);
         }
         Files.writeString(ownFile("user-early.h"), early);

@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
  * the same code without the patch.
  *
  * <p>{@link #setsAside} runs the failing steps on the base. If the base fails in the same way or earlier, the failure
- * is <em>set aside</em>: it is remembered for the report, but does not count against the patch. The steps are run for
+ * is <em>inherited</em>: it is remembered for the report, but does not count against the patch. The steps are run for
  * every failure, because two different bugs can break the same property.
  */
 public final class InheritedFailures {
@@ -44,14 +44,9 @@ public final class InheritedFailures {
 
     /** Whether the base fails these steps too. If so, the failure is remembered. Any thread may ask. */
     public boolean setsAside(Bounds bounds, Compare compare, List<Op> ops, Divergence failure) {
-        // A divergence is the first failure of a run, or null. Its broken() lists the properties that it violates.
         Divergence baseFailure = Run.of(bounds, base, compare, ops).divergence();
-        if (baseFailure != null
-                && isLeak(baseFailure)
-                && !isSame(baseFailure, failure)
-                && !failure.broken().equals(List.of(LEAK))) {
-            // The base only leaks, but the patched code has a different failure. A leak does not change what a program
-            // reads, so it cannot explain that failure. Run the base again without leak checks.
+        if (baseFailure != null && isUnrelatedLeak(baseFailure, failure)) {
+            // A leak does not change what a program reads, so it cannot explain the patched code's failure.
             baseFailure = Run.of(bounds, base.ignoringLeaks(), compare, ops).divergence();
         }
         if (baseFailure != null && baseFailure.step() < failure.step()) {
@@ -65,6 +60,12 @@ public final class InheritedFailures {
             return true;
         }
         return false;
+    }
+
+    /** Whether the base leaks, while the patched code has a different failure that is not just a leak. */
+    private static boolean isUnrelatedLeak(Divergence baseFailure, Divergence failure) {
+        boolean patchedCodeOnlyLeaks = failure.broken().equals(List.of(LEAK));
+        return isLeak(baseFailure) && !isSame(baseFailure, failure) && !patchedCodeOnlyLeaks;
     }
 
     private void remember(Divergence failure) {
@@ -127,13 +128,13 @@ public final class InheritedFailures {
         return baseFailure != null && nameOf(baseFailure).equals(nameOf(failure));
     }
 
-    /** The failures that were set aside, such as {@code breaks NoLeakedTagStorage}, in alphabetical order. */
+    /** The failures that were inherited, such as {@code breaks NoLeakedTagStorage}, in alphabetical order. */
     public List<String> names() {
         return List.copyOf(baseFailures);
     }
 
     /**
-     * Whether a leak was set aside. The leak ended its test early, so that test may have missed a later bug of the
+     * Whether a leak was inherited. The leak ended its test early, so that test may have missed a later bug of the
      * patch.
      */
     public boolean hasLeak() {

@@ -211,7 +211,7 @@ final class ModuleBuilder {
         List<Path> objects = new ArrayList<>();
         for (String name : supportFiles) {
             Path object = directory.resolve(name + ".o");
-            clang.compile(includeDirectory.ownFile(name), options, /* lines= */ null, object);
+            clang.compile(includeDirectory.ownFile(name), options, /* probes= */ null, object);
             objects.add(object);
         }
         return objects;

@@ -39,9 +39,9 @@ final class SuspectLines {
     private final BitSet linesOfFailingStep = new BitSet();
 
     /** The lines that at least one passing step of the same operation ran, and the lines that every such step ran. */
-    private final BitSet inSomePass = new BitSet();
+    private final BitSet linesOfSomePassingStep = new BitSet();
 
-    private final BitSet inEveryPass = new BitSet();
+    private final BitSet linesOfEveryPassingStep = new BitSet();
     private boolean hasPassingStep;
 
     private SuspectLines(SourceCompiler compiler, Design design, Bounds bounds, Compare compare, Op last) {
@@ -59,15 +59,15 @@ final class SuspectLines {
      * @param ops a trace that fails at its last step
      */
     static List<String> of(SourceCompiler compiler, Design design, Bounds bounds, Compare compare, List<Op> ops) {
-        SuspectLines trace = new SuspectLines(compiler, design, bounds, compare, ops.get(ops.size() - 1));
-        compiler.trace(trace.linesOfCurrentStep);
+        SuspectLines suspects = new SuspectLines(compiler, design, bounds, compare, ops.get(ops.size() - 1));
+        compiler.trace(suspects.linesOfCurrentStep);
         try {
-            trace.runFailingTrace(ops);
-            trace.runRandomTests();
+            suspects.runFailingTrace(ops);
+            suspects.runRandomTests();
         } finally {
             compiler.trace(null);
         }
-        return trace.describe(ops.size());
+        return suspects.describe(ops.size());
     }
 
     private void runFailingTrace(List<Op> ops) {
@@ -90,11 +90,11 @@ final class SuspectLines {
 
     private void recordPassing(Op op) {
         if (failingOperation.isInstance(Raced.without(op)) && !linesOfCurrentStep.isEmpty()) {
-            inSomePass.or(linesOfCurrentStep);
+            linesOfSomePassingStep.or(linesOfCurrentStep);
             if (hasPassingStep) {
-                inEveryPass.and(linesOfCurrentStep);
+                linesOfEveryPassingStep.and(linesOfCurrentStep);
             } else {
-                inEveryPass.or(linesOfCurrentStep);
+                linesOfEveryPassingStep.or(linesOfCurrentStep);
             }
             hasPassingStep = true;
         }
@@ -118,8 +118,8 @@ final class SuspectLines {
 
     private List<String> describe(int step) {
         BitSet onlyInFailure = (BitSet) linesOfFailingStep.clone();
-        onlyInFailure.andNot(inSomePass);
-        BitSet skippedInFailure = (BitSet) inEveryPass.clone();
+        onlyInFailure.andNot(linesOfSomePassingStep);
+        BitSet skippedInFailure = (BitSet) linesOfEveryPassingStep.clone();
         skippedInFailure.andNot(linesOfFailingStep);
         List<String> lines = new ArrayList<>();
         addSection(

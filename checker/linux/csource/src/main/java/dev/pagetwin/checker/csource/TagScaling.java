@@ -17,10 +17,13 @@ final class TagScaling {
 
     /** Fills {@code fullPage} by repeating each tag of {@code modelPage} over its run. */
     static void expand(byte[] modelPage, int modelGranules, byte[] fullPage) {
+        // Byte i holds the tags of granules 2i and 2i + 1, in its low and its high half.
         int fullGranules = 2 * fullPage.length;
         for (int i = 0; i < fullPage.length; i++) {
-            int low = NibbleTags.get(modelPage, 0, (int) (2L * i * modelGranules / fullGranules));
-            int high = NibbleTags.get(modelPage, 0, (int) ((2L * i + 1) * modelGranules / fullGranules));
+            int modelGranuleOfLow = (int) (2L * i * modelGranules / fullGranules);
+            int modelGranuleOfHigh = (int) ((2L * i + 1) * modelGranules / fullGranules);
+            int low = NibbleTags.get(modelPage, /* base= */ 0, modelGranuleOfLow);
+            int high = NibbleTags.get(modelPage, /* base= */ 0, modelGranuleOfHigh);
             fullPage[i] = (byte) (low | high << TAG_BITS);
         }
     }

@@ -38,7 +38,8 @@ record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> un
             if (keyword.equals("do")) {
                 depthsOfDo.push(unit.depth());
             }
-            if (isCode(unit) && !keyword.equals("else") && !endsDo) {
+            boolean belongsToBlock = isCode(unit) && !keyword.equals("else") && !endsDo;
+            if (belongsToBlock) {
                 if (!inSameBlock) {
                     blocks.add(new BasicBlock(body.get(i - 1), guard, followsControlHeader, new ArrayList<>()));
                 }
@@ -74,7 +75,10 @@ record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> un
     }
 
     private static boolean isCode(Unit unit) {
-        return unit.is(Kind.CONTROL) || unit.is(Kind.STATEMENT) && !unit.structural() && !unit.doesNothing();
+        if (unit.is(Kind.CONTROL)) {
+            return true;
+        }
+        return unit.is(Kind.STATEMENT) && !unit.structural() && !unit.doesNothing();
     }
 
     /** The text to insert after {@link #before}, so that the block begins with a call. */
@@ -93,10 +97,12 @@ record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> un
 
     /** Whether the block runs only after a warning or a crash. A passing test never reaches the block. */
     boolean followsAssertion() {
-        return guard.stream().anyMatch(word -> word.matches("(VM_)?WARN(_\\w+)?"))
-                || units.stream()
-                        .anyMatch(unit -> unit.words().get(0).matches("BUG|BUILD_BUG|unreachable")
-                                || isUnconditionalWarning(unit));
+        boolean isGuardedByWarning = guard.stream().anyMatch(word -> word.matches("(VM_)?WARN(_\\w+)?"));
+        return isGuardedByWarning || units.stream().anyMatch(unit -> isCrash(unit) || isUnconditionalWarning(unit));
+    }
+
+    private static boolean isCrash(Unit unit) {
+        return unit.words().get(0).matches("BUG|BUILD_BUG|unreachable");
     }
 
     /** Whether the unit is a statement such as {@code WARN_ON(1)} or {@code BUG_ON(true)}. */

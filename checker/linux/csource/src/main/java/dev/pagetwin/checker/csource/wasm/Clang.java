@@ -53,27 +53,27 @@ public record Clang(Path clang, Path linker) {
      * Compiles one file.
      *
      * @param source the path, as diagnostics should show it
-     * @param lines inserts the line probes, which are calls that record each source line that runs; null for no probes
+     * @param probes inserts the line probes, which are calls that record each source line that runs; null for none
      * @param object the output file; intermediate files go in the same directory
      * @throws SourceException if the file does not compile, with clang's diagnostics
      */
-    public void compile(Path source, List<String> options, @Nullable LineProbes lines, Path object)
+    public void compile(Path source, List<String> options, @Nullable LineProbes probes, Path object)
             throws SourceException {
-        compile(source, source, options, lines, object);
+        compile(source, source, options, probes, object);
     }
 
     /**
-     * Compiles a file that was generated from a C file. If {@code lines} is given, this takes three steps: compile to
+     * Compiles a file that was generated from a C file. If {@code probes} is given, this takes three steps: compile to
      * assembly, insert the line probes into the assembly, and assemble it.
      *
      * @param source a copy of the C file with coverage probes, or IR written by {@link #translate}
      * @param original the original C file
      * @throws SourceException if the file does not compile, with clang's diagnostics
      */
-    public void compile(Path source, Path original, List<String> options, @Nullable LineProbes lines, Path object)
+    public void compile(Path source, Path original, List<String> options, @Nullable LineProbes probes, Path object)
             throws SourceException {
         List<String> arguments = new ArrayList<>(options);
-        if (lines == null) {
+        if (probes == null) {
             arguments.addAll(List.of("-g", "-c", source.toString(), "-o", object.toString()));
             run(clang, arguments, object);
             return;
@@ -82,11 +82,10 @@ public record Clang(Path clang, Path linker) {
         arguments.addAll(List.of("-g", "-S", source.toString(), "-o", assembly.toString()));
         run(clang, arguments, object);
         try {
-            // mark() inserts a probe for each line of the original file that the assembly has code for.
             int lineCount = (int) Files.readString(original, StandardCharsets.ISO_8859_1)
                     .lines()
                     .count();
-            Files.writeString(assembly, lines.mark(Files.readString(assembly), original, lineCount));
+            Files.writeString(assembly, probes.mark(Files.readString(assembly), original, lineCount));
         } catch (IOException e) {
             throw new SourceException(assembly + ": " + e.getMessage());
         }
@@ -100,15 +99,15 @@ public record Clang(Path clang, Path linker) {
     }
 
     /**
-     * Compiles a file to LLVM IR, and writes that to {@code text}. The IR keeps any inline assembly, even if it is for
+     * Compiles a file to LLVM IR, and writes that to {@code output}. The IR keeps any inline assembly, even if it is for
      * another architecture, so that the caller can replace it.
      *
      * @throws SourceException if the file does not compile, with clang's diagnostics
      */
-    public void translate(Path source, List<String> options, Path text) throws SourceException {
+    public void translate(Path source, List<String> options, Path output) throws SourceException {
         List<String> arguments = new ArrayList<>(options);
-        arguments.addAll(List.of("-g", "-S", "-emit-llvm", source.toString(), "-o", text.toString()));
-        run(clang, arguments, text);
+        arguments.addAll(List.of("-g", "-S", "-emit-llvm", source.toString(), "-o", output.toString()));
+        run(clang, arguments, output);
     }
 
     /**
@@ -118,10 +117,10 @@ public record Clang(Path clang, Path linker) {
      */
     public String preprocess(Path source, List<String> options, Path scratch) throws SourceException, IOException {
         List<String> arguments = new ArrayList<>(options);
-        Path text = scratch.resolve("preprocessed");
-        arguments.addAll(List.of("-E", "-dD", source.toAbsolutePath().toString(), "-o", text.toString()));
-        run(clang, arguments, text);
-        return Files.readString(text);
+        Path output = scratch.resolve("preprocessed");
+        arguments.addAll(List.of("-E", "-dD", source.toAbsolutePath().toString(), "-o", output.toString()));
+        run(clang, arguments, output);
+        return Files.readString(output);
     }
 
     /** All errors in a file, and a warning for each call of an undeclared function. */

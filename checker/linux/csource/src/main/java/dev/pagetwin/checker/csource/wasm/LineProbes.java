@@ -28,6 +28,12 @@ public final class LineProbes {
     /** Debug information refers to the stack pointer, but clang declares its type only if code uses it. */
     private static final String DECLARATIONS = "\t.functype\tpt_at (i32) -> ()\n\t.globaltype\t__stack_pointer, i32\n";
 
+    /** The probe that counts a step, but belongs to no line. */
+    private static final int NO_LINE = 0;
+
+    /** Stands for no probe at all. */
+    private static final int NO_PROBE = -1;
+
     private final List<String> fileNames = new ArrayList<>();
     /** The probe number of line 1 of each file in {@link #fileNames}, followed by the next unused number. */
     private final List<Integer> firstProbes = new ArrayList<>(List.of(1));
@@ -70,13 +76,13 @@ public final class LineProbes {
         return firstProbes.get(firstProbes.size() - 1);
     }
 
-    /** A probe's location, such as {@code mteswap.c:57}; empty for 0. */
+    /** A probe's location, such as {@code mteswap.c:57}; empty for {@link #NO_LINE}. */
     public String place(int number) {
         int file = fileNames.size() - 1;
         while (file >= 0 && firstProbes.get(file) > number) {
             file--;
         }
-        return file < 0 || number == 0 ? "" : fileNames.get(file) + ":" + (number - firstProbes.get(file) + 1);
+        return file < 0 || number == NO_LINE ? "" : fileNames.get(file) + ":" + (number - firstProbes.get(file) + 1);
     }
 
     /**
@@ -87,15 +93,15 @@ public final class LineProbes {
      * @param lineCount the number of lines in the file
      */
     public String mark(String assembly, Path source, int lineCount) {
-        int start = size();
+        int probeOfFirstLine = size();
         fileNames.add(String.valueOf(source.getFileName()));
-        firstProbes.add(start + lineCount);
+        firstProbes.add(probeOfFirstLine + lineCount);
         StringBuilder marked = new StringBuilder(DECLARATIONS);
         // The number that the assembly gives to the C file; empty until its .file directive is seen.
         String fileNumber = "";
-        int currentProbe = 0;
-        // The probe to insert before the next instruction, or -1.
-        int pendingProbe = -1;
+        int currentProbe = NO_LINE;
+        // The probe to insert before the next instruction.
+        int pendingProbe = NO_PROBE;
         for (String line : assembly.split("\n", -1)) {
             Matcher file = FILE.matcher(line);
             Matcher loc = LINE.matcher(line);
@@ -103,14 +109,14 @@ public final class LineProbes {
                 fileNumber = String.valueOf(file.group(1));
             } else if (loc.matches() && fileNumber.equals(loc.group(1)) && !"0".equals(loc.group(2))) {
                 // A line of the C file. Line 0, which was excluded above, marks code without a source line.
-                int probe = start + Integer.parseInt(String.valueOf(loc.group(2))) - 1;
+                int probe = probeOfFirstLine + Integer.parseInt(String.valueOf(loc.group(2))) - 1;
                 if (probe != currentProbe) {
                     pendingProbe = probe;
                 }
                 currentProbe = probe;
-            } else if (pendingProbe >= 0 && INSTRUCTION.matcher(line).matches()) {
+            } else if (pendingProbe != NO_PROBE && INSTRUCTION.matcher(line).matches()) {
                 marked.append(probeCall(pendingProbe));
-                pendingProbe = -1;
+                pendingProbe = NO_PROBE;
             }
             marked.append(line).append('\n');
             if (LOOP.matcher(line).matches()) {
@@ -118,8 +124,8 @@ public final class LineProbes {
                 marked.append(probeCall(currentProbe));
             }
             if (line.equals("\tend_function")) {
-                currentProbe = 0;
-                pendingProbe = -1;
+                currentProbe = NO_LINE;
+                pendingProbe = NO_PROBE;
             }
         }
         return marked.toString();

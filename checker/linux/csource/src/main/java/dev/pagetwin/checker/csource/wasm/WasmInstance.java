@@ -51,17 +51,17 @@ public final class WasmInstance {
     }
 
     private static final long[] NO_RESULT = {};
-    /** Marks an import that has no handler. It is never called. */
-    private static final ImportHandler NO_HANDLER = arguments -> 0;
 
+    /** The address of the probes' variables in a module without line probes. */
+    private static final int NO_PROBES = 0;
     private final WasmModule code;
     private final Instance instance;
     /** The C stack pointer; null if the module does not export one. */
     private final @Nullable GlobalInstance stackPointer;
-    /** The address of the probes' variable that counts the remaining steps down. 0 if there are no probes. */
+    /** The address of the probes' variable that counts the remaining steps down, or {@link #NO_PROBES}. */
     private final int stepsAddress;
 
-    /** The address of the probes' variable that holds the number of the current line. 0 if there are no probes. */
+    /** The address of the probes' variable that holds the number of the current line, or {@link #NO_PROBES}. */
     private final int lineAddress;
     /** The set that receives the numbers of the executed lines, or null. */
     private @Nullable BitSet trace;
@@ -80,16 +80,7 @@ public final class WasmInstance {
         this.code = code;
         List<ImportFunction> hostFunctions = new ArrayList<>();
         for (WasmModule.Import imported : code.imports()) {
-            ImportHandler handler = handlers.getOrDefault(imported.name(), NO_HANDLER);
-            boolean returnsValue = !imported.type().returns().isEmpty();
-            hostFunctions.add(new HostFunction(
-                    imported.module(), imported.name(), imported.type(), (caller, arguments) -> {
-                        if (handler == NO_HANDLER) {
-                            throw new Trap("a call of " + imported.name() + ", which is undefined");
-                        }
-                        long value = handler.to(arguments);
-                        return returnsValue ? new long[] {value} : NO_RESULT;
-                    }));
+            hostFunctions.add(hostFunction(imported, handlers.get(imported.name())));
         }
         this.instance = Instance.builder(code.module())
                 .withImportValues(
@@ -99,9 +90,20 @@ public final class WasmInstance {
                 .withMachineFactory(code.machine())
                 .build();
         this.stackPointer = code.has("__stack_pointer") ? instance.exports().global("__stack_pointer") : null;
-        // code.lines() is null if the module has no line probes.
-        this.stepsAddress = code.lines() == null ? 0 : address("pt_steps");
-        this.lineAddress = code.lines() == null ? 0 : address("pt_line");
+        this.stepsAddress = code.lines() == null ? NO_PROBES : address("pt_steps");
+        this.lineAddress = code.lines() == null ? NO_PROBES : address("pt_line");
+    }
+
+    /** Adapts a handler to the WebAssembly engine. Without a handler, a call of the import traps. */
+    private static HostFunction hostFunction(WasmModule.Import imported, @Nullable ImportHandler handler) {
+        boolean returnsValue = !imported.type().returns().isEmpty();
+        return new HostFunction(imported.module(), imported.name(), imported.type(), (caller, arguments) -> {
+            if (handler == null) {
+                throw new Trap("a call of " + imported.name() + ", which is undefined");
+            }
+            long value = handler.to(arguments);
+            return returnsValue ? new long[] {value} : NO_RESULT;
+        });
     }
 
     public Memory memory() {
@@ -170,13 +172,13 @@ public final class WasmInstance {
     }
 
     /**
-     * From now on, adds the number of each executed line to the set {@code to}. Null turns that off. Returns the set
-     * that was in use before.
+     * From now on, adds the number of each executed line to the set {@code executedLines}.
+     * Null turns that off. Returns the set that was in use before.
      */
-    public @Nullable BitSet trace(@Nullable BitSet to) {
+    public @Nullable BitSet trace(@Nullable BitSet executedLines) {
         BitSet previous = trace;
-        trace = to;
-        if (to != null) {
+        trace = executedLines;
+        if (executedLines != null) {
             clearExecutedLines();
         }
         return previous;
@@ -202,7 +204,7 @@ public final class WasmInstance {
     }
 
     private boolean hasProbes() {
-        return stepsAddress != 0;
+        return stepsAddress != NO_PROBES;
     }
 
     /** Clears {@code pt_ran}, the C array in which each probe sets a byte when its line runs. */
@@ -218,12 +220,12 @@ public final class WasmInstance {
 
     /** Moves the lines that the probes have marked into the trace, if there is one. */
     private void collectExecutedLines() {
-        BitSet to = trace;
-        if (to != null) {
+        BitSet executedLines = trace;
+        if (executedLines != null) {
             byte[] lineFlags = memory().readBytes(address("pt_ran"), lineCount());
             for (int i = 1; i < lineFlags.length; i++) {
                 if (lineFlags[i] != 0) {
-                    to.set(i);
+                    executedLines.set(i);
                 }
             }
             clearExecutedLines();
@@ -238,11 +240,10 @@ public final class WasmInstance {
         String reason = ranOutOfSteps
                 ? "did not return after " + LineProbes.STEPS + " lines"
                 : String.valueOf(e.getMessage()).replaceFirst("^(out of bounds memory access):.*", "$1");
-        String place = lines == null ? "" : lines.place(memory().readInt(lineAddress));
-        // The C functions that were on the stack.
+        String location = lines == null ? "" : lines.place(memory().readInt(lineAddress));
         List<String> functions = code.functions(e);
         return new Trap(
-                (place.isEmpty() ? "" : place + ": ")
+                (location.isEmpty() ? "" : location + ": ")
                         + reason
                         + (functions.isEmpty() ? "" : ", in " + String.join(" < ", functions)),
                 e);
