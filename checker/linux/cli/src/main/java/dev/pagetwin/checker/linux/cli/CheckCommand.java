@@ -132,13 +132,11 @@ final class CheckCommand extends TargetCommand {
     /** @throws BadInput if the options conflict, the target cannot be loaded, or an output directory is not writable */
     @Override
     public Integer call() {
-        // Decide on the kind of target. The listed options apply only to --source.
         target.choose(this, "--features", "--preset");
         return target.wholeKernel() ? checkKernel() : checkSource();
     }
 
     private int checkSource() {
-        // reject throws if an option in its list was given. Its first argument completes the message.
         reject("unless a kernel is booted", "--run", "--resume", "--strategy", "--fail-fast");
         reject("with --source, whose files are only here", "--engine", "--master", "--conf");
         return reports.run(this, budgetOptions.budget(), seed == null ? 0 : seed, threads, out, context -> {

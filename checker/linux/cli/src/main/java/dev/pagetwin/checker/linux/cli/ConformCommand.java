@@ -107,15 +107,16 @@ final class ConformCommand extends Command {
 
     /** The workloads and litmus tests that the user has named, or by default all. */
     private List<KernelWorkload> workloads() {
-        List<KernelWorkload> workloads = new ArrayList<>(KernelWorkload.standard());
-        workloads.removeIf(workload -> {
-            boolean chosenAsRecorded = workload.recorded() && isChosen(RECORDED);
-            return !isChosen(workload.name()) && !chosenAsRecorded;
-        });
+        List<KernelWorkload> workloads = new ArrayList<>();
+        for (KernelWorkload workload : KernelWorkload.standard()) {
+            if (isChosen(workload.name()) || (workload.recorded() && isChosen(RECORDED))) {
+                workloads.add(workload);
+            }
+        }
         workloads.addAll(LitmusWorkloads.committed(this::isChosen));
         for (String name : names) {
-            if (!name.equals(RECORDED)
-                    && workloads.stream().noneMatch(workload -> workload.name().equals(name))) {
+            boolean isWorkload = workloads.stream().anyMatch(workload -> workload.name().equals(name));
+            if (!isWorkload && !name.equals(RECORDED)) {
                 throw new BadInput("conform: found '" + name
                         + "', expected a workload such as zram, or a litmus test such as adi/fork");
             }

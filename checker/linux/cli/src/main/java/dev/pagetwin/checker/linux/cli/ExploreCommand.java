@@ -8,6 +8,8 @@ import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.linux.run.ExploreRequest;
@@ -102,7 +104,6 @@ final class ExploreCommand extends TargetCommand {
     /** @throws BadInput if the options conflict, the target cannot be loaded, or an output is not writable */
     @Override
     public Integer call() {
-        // Decide on the kind of target. The listed options apply only to --source.
         target.choose(this, "--features", "--preset", "--symmetry", "--max-states", "--table");
         return target.wholeKernel() ? exploreKernel() : exploreSource();
     }
@@ -119,19 +120,21 @@ final class ExploreCommand extends TargetCommand {
                 /* seed= */ 0,
                 /* threads= */ null,
                 out,
-                context -> {
-                    SourceDesign design = target.sources().design();
-                    ExhaustiveCheck check = search.check(
-                            design, comparison.of(design), /* bug= */ null, /* specOnly= */ false, maxSteps);
-                    return new SourceVerdict(design, comparison.of(design), context)
-                            .explore(writer -> check.run(
-                                    new Explorer(Options.defaults().withWorkers(workers)),
-                                    /* remote= */ null,
-                                    Phrases.count(workers, "thread"),
-                                    verbose,
-                                    writer,
-                                    context));
-                });
+                context -> compileAndExplore(workers, maxSteps, context));
+    }
+
+    private RunResult compileAndExplore(int workers, int maxSteps, RunContext context) {
+        SourceDesign design = target.sources().design();
+        ExhaustiveCheck check =
+                search.check(design, comparison.of(design), /* bug= */ null, /* specOnly= */ false, maxSteps);
+        SourceVerdict verdict = new SourceVerdict(design, comparison.of(design), context);
+        return verdict.explore(failureWriter -> check.run(
+                new Explorer(Options.defaults().withWorkers(workers)),
+                /* remote= */ null,
+                Phrases.count(workers, "thread"),
+                verbose,
+                failureWriter,
+                context));
     }
 
     private int exploreKernel() {

@@ -83,11 +83,11 @@ final class KernelOptions {
 
     /** Returns the {@link Setup} that fetches and builds tools and kernels, with its messages going to stderr. */
     Setup setup(KernelCache cache, Command command, Progress progress) {
-        Consumer<String> say = line -> {
+        Consumer<String> printToStderr = line -> {
             command.err().println(line);
             command.err().flush();
         };
-        return host.setup(cache, say, progress, command.stop());
+        return host.setup(cache, printToStderr, progress, command.stop());
     }
 
     Mirror mirror() {
@@ -105,7 +105,7 @@ final class KernelOptions {
     /** The values of {@code --kernel} that are paths. */
     List<Path> paths() {
         return kernel.stream()
-                .filter(value -> BuiltKernel.names(List.of(value)))
+                .filter(value -> arePathsOfBuiltKernel(List.of(value)))
                 .map(Path::of)
                 .toList();
     }
@@ -140,8 +140,11 @@ final class KernelOptions {
 
     /** Whether a version was given, and not a path. */
     boolean isStock() {
-        // BuiltKernel.names tells whether the values are paths of a built kernel.
-        return given() && !BuiltKernel.names(kernel);
+        return given() && !arePathsOfBuiltKernel(kernel);
+    }
+
+    private static boolean arePathsOfBuiltKernel(List<String> values) {
+        return BuiltKernel.names(values);
     }
 
     /** These options as the text of a shell command, for the line that says how to replay a failure. */

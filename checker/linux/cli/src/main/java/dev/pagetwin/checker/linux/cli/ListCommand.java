@@ -15,7 +15,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code pagetwin linux list}. {@link LinuxLists} and {@link StateList} make the lists. */
+/**
+ * The command {@code pagetwin linux list}. {@link LinuxLists}, {@link CallList} and {@link StateList} make the lists.
+ */
 @CommandLine.Command(
         name = "list",
         header = "List calls, start states, promises, kernels and more.",
@@ -58,7 +60,6 @@ final class ListCommand extends Command {
      */
     @Override
     public Integer call() {
-        // reject(mode, options) throws if the user gave one of the options, which have no effect in that mode.
         if (!list.equals("calls") && !word.isEmpty()) {
             throw new BadInput(word + ": has no effect with list " + list);
         }
@@ -70,7 +71,7 @@ final class ListCommand extends Command {
             reject("with list " + list, "--cache");
         }
         Catalog catalog = switch (list) {
-            case "calls" -> LinuxLists.calls(word);
+            case "calls" -> CallList.calls(word);
             case "states" -> kernel.given() ? observedStates() : StateList.constraints();
             case "invariants" -> LinuxLists.invariants();
             case "promises" -> LinuxLists.promises();

@@ -78,7 +78,6 @@ final class ReplayCommand extends TargetCommand {
      */
     @Override
     public Integer call() {
-        // reject(mode, options) throws if the user gave one of the options, which have no effect in that mode.
         target.choose(this);
         target.acceptAnyCoverage(this);
         List<Path> inputs = CexFiles.files(files);

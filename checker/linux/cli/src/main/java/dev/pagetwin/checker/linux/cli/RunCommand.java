@@ -80,7 +80,6 @@ final class RunCommand extends TargetCommand {
     /** @throws BadInput if the options conflict, a program has no kernel, or a test is malformed */
     @Override
     public Integer call() {
-        // reject(mode, options) throws if the user gave one of the options, which have no effect in that mode.
         if (watch) {
             reject("with --watch", "--bisect");
             reject("with --watch, which cannot load a design again", "--source", "--classpath");

@@ -95,20 +95,27 @@ final class SetupCommand extends Command {
     @Override
     public Integer call() {
         if (clean) {
-            reject("with --clean", "--kconfig");
-            reject("with --clean", FETCH_OPTIONS);
-            BuildCache builds = new BuildCache(cacheOptions.cache().root());
-            printLine("freed " + Directories.megabytes(builds.clean()) + " in "
-                    + cacheOptions.cache().root());
-            return ExitCode.PASS;
+            return deleteBuilds();
         }
-        // Null without --kconfig, and empty for --kconfig without a file name.
-        String config = kconfig;
-        if (config != null) {
+        String configFile = kconfig;
+        if (configFile != null) {
             reject("with --kconfig", "--cache");
             reject("with --kconfig", FETCH_OPTIONS);
-            return printKconfig(config);
+            return configFile.isEmpty() ? printNeededOptions() : printMissingOptions(configFile);
         }
+        return download();
+    }
+
+    private int deleteBuilds() {
+        reject("with --clean", "--kconfig");
+        reject("with --clean", FETCH_OPTIONS);
+        BuildCache builds = new BuildCache(cacheOptions.cache().root());
+        printLine("freed " + Directories.megabytes(builds.clean()) + " in "
+                + cacheOptions.cache().root());
+        return ExitCode.PASS;
+    }
+
+    private int download() {
         Path treeDirectory = tree;
         if (treeDirectory != null && kernels.size() > 1) {
             throw new BadInput("--tree: takes one --kernel, not " + kernels.size());
@@ -138,15 +145,14 @@ final class SetupCommand extends Command {
         out().flush();
     }
 
-    /**
-     * Prints the required options that a {@code .config} lacks. If {@code file} is empty, prints all the options that a
-     * kernel needs. Returns the exit code.
-     */
-    private int printKconfig(String file) {
-        if (file.isEmpty()) {
-            out().print(KernelConfig.enough());
-            return ExitCode.PASS;
-        }
+    /** Prints the Kconfig fragment that a kernel needs. */
+    private int printNeededOptions() {
+        out().print(KernelConfig.enough());
+        return ExitCode.PASS;
+    }
+
+    /** Prints the options that a {@code .config} lacks, and returns the exit code. */
+    private int printMissingOptions(String file) {
         List<KernelConfig.MissingOptions> missing = KernelConfig.missing(readConfig(Path.of(file)));
         List<String> lines =
                 missing.stream().map(KernelConfig.MissingOptions::line).toList();

@@ -75,7 +75,7 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
                 SourceDesign design = compile(source, tree, series, baseDirectory);
                 RunResult result =
                         search(source, design, replayOptions(source, tree, series), context.withBudget(Budget.DEFAULT));
-                List<String> stubbedHeaders = changedStubs(source, series, baseDirectory);
+                List<String> stubbedHeaders = changedHeadersWithStubs(source, series, baseDirectory);
                 return result.hasFailed() && !stubbedHeaders.isEmpty()
                         ? asInconclusive(result, stubbedHeaders)
                         : result;
@@ -87,14 +87,19 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         } catch (BadInput e) {
             throw new Unsupported(e.lines());
         } catch (SourceException e) {
-            // A compiler error may be the fault of our stub headers, so it is not reported as a bug of the series.
-            String error = e.lines().stream()
-                    .filter(line -> line.contains("error: "))
-                    .findFirst()
-                    .orElse(e.lines().get(0));
-            String withoutDirectory = error.replaceFirst("^/[^:]*/", "");
-            throw new Unsupported(withoutDirectory.replace("error: ", "pagetwin's stub headers give the error: "));
+            throw asLimitOfStubs(e);
         }
+    }
+
+    /** A compiler error may be the fault of our stub headers, so it is not reported as a bug of the series. */
+    private static Unsupported asLimitOfStubs(SourceException compileError) {
+        String firstError = compileError.lines().stream()
+                .filter(line -> line.contains("error: "))
+                .findFirst()
+                .orElse(compileError.lines().get(0));
+        // "/tmp/base/mm/mteswap.c:57:1: error: ..." becomes "mteswap.c:57:1: error: ...".
+        String withoutDirectory = firstError.replaceFirst("^/[^:]*/", "");
+        return new Unsupported(withoutDirectory.replace("error: ", "pagetwin's stub headers give the error: "));
     }
 
     /**
@@ -106,16 +111,7 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         List<String> names = new ArrayList<>(source.headers());
         names.addAll(source.files());
         for (String name : names) {
-            Path copy = baseDirectory.resolve(name);
-            Files.createDirectories(copy.resolveSibling("."));
-            // series.base() holds the unpatched text of each file in which the user's tree differs from the unpatched
-            // kernel. So the entry is null if the tree's own file can be copied.
-            Overlay.Entry entry = series.base().files().get(name);
-            if (entry == null && Files.exists(tree.resolve(name))) {
-                Files.copy(tree.resolve(name), copy);
-            } else if (entry != null && entry.kind() != Overlay.Kind.DELETED) {
-                Files.writeString(copy, entry.text(), StandardCharsets.ISO_8859_1);
-            }
+            writeUnpatchedFile(name, tree, series, baseDirectory.resolve(name));
         }
         Map<String, String> patched = new TreeMap<>();
         for (Series.FileChange change : series.changes()) {
@@ -128,11 +124,23 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         return SourceDesign.of(new SourceDesign.Request(files, baseDirectory, unused -> patched));
     }
 
+    /** Writes a file of the tree to {@code copy}, as it is before the series. Writes nothing if it did not exist. */
+    private static void writeUnpatchedFile(String name, Path tree, Series series, Path copy) throws IOException {
+        Files.createDirectories(copy.resolveSibling("."));
+        // The series has the unpatched text only of the files in which the user's tree differs from it.
+        Overlay.Entry unpatched = series.base().files().get(name);
+        if (unpatched == null && Files.exists(tree.resolve(name))) {
+            Files.copy(tree.resolve(name), copy);
+        } else if (unpatched != null && unpatched.kind() != Overlay.Kind.DELETED) {
+            Files.writeString(copy, unpatched.text(), StandardCharsets.ISO_8859_1);
+        }
+    }
+
     /**
      * Returns the headers that the series changes and the file may use, but that the model replaces by stubs. The file
      * may use any header of its architecture, and any header that it names in an {@code #include}.
      */
-    private static List<String> changedStubs(KernelSource source, Series series, Path baseDirectory) {
+    private static List<String> changedHeadersWithStubs(KernelSource source, Series series, Path baseDirectory) {
         Path file = baseDirectory.resolve(source.path());
         // The text of the file before and after the series, to search for #include lines.
         String code = (Files.exists(file) ? Directories.text(file) : "")
@@ -146,9 +154,13 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         return series.changes().stream()
                 .map(Series.FileChange::path)
                 .filter(path -> !source.headers().contains(path))
-                .filter(path ->
-                        path.startsWith(archHeaders) || code.contains("<" + path.replaceFirst("^include/", "") + ">"))
+                .filter(path -> path.startsWith(archHeaders) || hasIncludeOf(code, path))
                 .toList();
+    }
+
+    /** Whether the code names a header, as {@code <linux/swap.h>} names {@code include/linux/swap.h}. */
+    private static boolean hasIncludeOf(String code, String headerPath) {
+        return code.contains("<" + headerPath.replaceFirst("^include/", "") + ">");
     }
 
     /**

@@ -34,21 +34,28 @@ import java.util.stream.Stream;
  * for a THP.
  */
 final class StateList {
+    /** How many start states ask for a value, and in how many of them the pages really have it. */
+    private static final class Counts {
+        private int claimed;
+        private int observed;
+    }
+
     private StateList() {}
 
     /** Lists each value with its meaning, and the other values that it needs. */
     static Catalog constraints() {
         return Catalog.of(
                 Dimension.VALUES,
-                value -> Stream.concat(
-                                Stream.of(value + (isDefault(value) ? " (default)" : ""), value.meaning()),
-                                needs(value))
-                        .toList(),
-                value -> new ValueJson(
-                        value.toString(),
-                        value.meaning(),
-                        isDefault(value),
-                        needs(value).toList()));
+                StateList::linesOf,
+                value -> new ValueJson(value.toString(), value.meaning(), isDefault(value), constraintLines(value)));
+    }
+
+    private static List<String> linesOf(Value value) {
+        List<String> lines = new ArrayList<>();
+        lines.add(value + (isDefault(value) ? " (default)" : ""));
+        lines.add(value.meaning());
+        lines.addAll(constraintLines(value));
+        return lines;
     }
 
     private static boolean isDefault(Value value) {
@@ -56,60 +63,33 @@ final class StateList {
     }
 
     /** A line for each constraint of a value, with the condition under which it applies. */
-    private static Stream<String> needs(Value value) {
+    private static List<String> constraintLines(Value value) {
         return value.needs().stream()
                 .map(need -> "needs " + String.join(" ", need.item())
-                        + (need.guard().isEmpty() ? "" : " if " + String.join(" ", need.guard())));
+                        + (need.guard().isEmpty() ? "" : " if " + String.join(" ", need.guard())))
+                .toList();
     }
 
     /**
-     * Builds enough start states on a kernel to cover all values. For each value, two numbers are printed. "Claimed"
-     * counts the start states that ask for the value. "Observed" counts the start states whose pages really have it. A
-     * start state that cannot be built is not named, because its failure may reveal a security bug.
+     * Builds enough start states on a kernel to cover all values, and lists the {@link Counts} of each value. A start
+     * state that cannot be built is not named, because its failure may reveal a security bug.
      */
     static Catalog observed(Runner runner, Progress progress) {
         Capabilities kernel = FeatureProbe.features(runner);
         StartStates validStarts = new StartStates(kernel);
         List<StartState> starts = validStarts.covering(new Dice(/* seed= */ 1));
-        // Both arrays are indexed by the id of a value.
-        int[] claimed = new int[Dimension.VALUES.size()];
-        int[] observed = new int[claimed.length];
+        List<Counts> countsByValueId =
+                Stream.generate(Counts::new).limit(Dimension.VALUES.size()).toList();
         int built = 0;
         for (int i = 0; i < starts.size(); i++) {
             progress.at("building start states", i, starts.size());
-            StartState start = starts.get(i);
-            List<PageState> pages = buildAndReadPages(runner, kernel, start);
+            List<PageState> pages = buildAndReadPages(runner, kernel, starts.get(i));
             if (!pages.isEmpty()) {
                 built++;
-                // value.shows() is what the pages look like if they have the value. It is empty if that cannot be seen.
-                start.values().stream().filter(start::tests).forEach(value -> claimed[value.id()]++);
-                start.confirmedBy(pages).stream()
-                        .filter(value -> start.tests(value) && !value.shows().isEmpty())
-                        .forEach(value -> observed[value.id()]++);
+                countValues(starts.get(i), pages, countsByValueId);
             }
         }
-        // A heading that starts with ">" aligns its column to the right.
-        Table table = new Table("value", ">claimed", ">observed", "note");
-        List<ObservedJson> json = new ArrayList<>();
-        for (Value value : Dimension.VALUES) {
-            int claims = claimed[value.id()];
-            int seen = observed[value.id()];
-            Feature missing = validStarts.unsupported().get(value);
-            boolean invisible = claims > 0 && value.shows().isEmpty();
-            String note = "";
-            if (missing != null) {
-                note = "the kernel lacks " + missing;
-            } else if (invisible) {
-                note = "page states cannot show it";
-            } else if (seen == 0) {
-                note = "never arose";
-            }
-            table.row(value, claims, invisible ? "-" : seen, note);
-            json.add(new ObservedJson(value.toString(), claims, seen, note));
-        }
-        List<String> lines = new ArrayList<>(table.lines(Colours.PLAIN));
-        lines.add(built + " of " + starts.size() + " start states were built");
-        return new Catalog(lines, json);
+        return tabulate(countsByValueId, validStarts, built + " of " + starts.size() + " start states were built");
     }
 
     /** Builds a start state and returns its pages, or none if it cannot be built. */
@@ -126,6 +106,47 @@ final class StateList {
                 ? Behaviour.of(program, outcome.trace(), /* first= */ 1, Map.of())
                         .pages()
                 : List.of();
+    }
+
+    private static void countValues(StartState start, List<PageState> pages, List<Counts> countsByValueId) {
+        for (Value value : start.values()) {
+            if (start.tests(value)) {
+                countsByValueId.get(value.id()).claimed++;
+            }
+        }
+        for (Value value : start.confirmedBy(pages)) {
+            if (start.tests(value) && isVisibleInPageStates(value)) {
+                countsByValueId.get(value.id()).observed++;
+            }
+        }
+    }
+
+    private static boolean isVisibleInPageStates(Value value) {
+        return !value.shows().isEmpty();
+    }
+
+    private static Catalog tabulate(List<Counts> countsByValueId, StartStates validStarts, String lastLine) {
+        // A heading that starts with ">" aligns its column to the right.
+        Table table = new Table("value", ">claimed", ">observed", "note");
+        List<ObservedJson> json = new ArrayList<>();
+        for (Value value : Dimension.VALUES) {
+            Counts counts = countsByValueId.get(value.id());
+            Feature missing = validStarts.unsupported().get(value);
+            boolean isClaimedButInvisible = counts.claimed > 0 && !isVisibleInPageStates(value);
+            String note = "";
+            if (missing != null) {
+                note = "the kernel lacks " + missing;
+            } else if (isClaimedButInvisible) {
+                note = "page states cannot show it";
+            } else if (counts.observed == 0) {
+                note = "never arose";
+            }
+            table.row(value, counts.claimed, isClaimedButInvisible ? "-" : counts.observed, note);
+            json.add(new ObservedJson(value.toString(), counts.claimed, counts.observed, note));
+        }
+        List<String> lines = new ArrayList<>(table.lines(Colours.PLAIN));
+        lines.add(lastLine);
+        return new Catalog(lines, json);
     }
 
     private record ValueJson(

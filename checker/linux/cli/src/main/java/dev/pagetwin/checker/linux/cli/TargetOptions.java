@@ -38,9 +38,7 @@ import picocli.CommandLine.Mixin;
  *   <li>{@code --source}: single C files, which run on the model. {@code --tree} then only supplies files.
  * </ul>
  *
- * <p>The first two are "whole kernels". An option that the chosen target would ignore is an error:
- * {@code command.reject(mode, options)} throws if one of the options was given, and says that it has no effect in that
- * mode.
+ * <p>An option that the chosen target would ignore is an error.
  */
 final class TargetOptions {
     @Mixin
@@ -53,7 +51,7 @@ final class TargetOptions {
     private KernelCacheOptions cache = new KernelCacheOptions();
 
     @Mixin
-    private LinuxOptions linux = new LinuxOptions();
+    private LinuxOptions buildOptions = new LinuxOptions();
 
     /**
      * Takes the current directory as the tree if no option names a target, and rejects the options that the target
@@ -109,14 +107,13 @@ final class TargetOptions {
      * @param search the options of the search for bugs that the command will run on the kernel
      */
     WholeKernel openKernel(Command command, RunContext context, KernelSearchChoice search) {
-        // Null unless --tree is to be built into a kernel.
         Path tree = sources.treeToBuild();
         if (tree == null) {
             return imageTarget(kernel, command, context, search);
         }
         return new LinuxTarget(
-                linux.request(tree, sources.patch(), kernel, search),
-                kernel.setup(cache.cache(), command, context.progress()).buildingWith(linux.llvm()),
+                buildOptions.request(tree, sources.patch(), kernel, search),
+                kernel.setup(cache.cache(), command, context.progress()).buildingWith(buildOptions.llvm()),
                 searchSettings(command, search),
                 search.regressions(),
                 new SourcesInModel(sources.patch()));
@@ -127,29 +124,27 @@ final class TargetOptions {
      * model), it returns a comparison. The comparison prints a table of outcomes, with one column per kernel or design.
      */
     OpenKernel openForTests(Command command, RunContext context, List<LitmusDesigns.Judged> designs) {
-        // The options of each kernel that the user has given, by the kernel's name.
-        Map<String, KernelOptions> named = kernel.byKernel();
-        if (named.size() == 1 && designs.isEmpty()) {
+        Map<String, KernelOptions> optionsByKernel = kernel.byKernel();
+        if (optionsByKernel.size() == 1 && designs.isEmpty()) {
             return openKernel(command, context, KernelSearchChoice.NONE).open();
         }
         Map<String, KernelTarget> targets = new LinkedHashMap<>();
-        named.forEach(
+        optionsByKernel.forEach(
                 (name, options) -> targets.put(name, imageTarget(options, command, context, KernelSearchChoice.NONE)));
-        // The lambda runs the tests on the designs, and adds their columns to the kernels' tables. It is null if there
-        // are no designs.
+        if (designs.isEmpty()) {
+            return new KernelComparison(targets, null);
+        }
+        // After the kernels, the tests run on the designs, whose columns are added to the kernels' tables.
         return new KernelComparison(
-                targets,
-                designs.isEmpty()
-                        ? null
-                        : (tables, tests, run) -> new LitmusDesigns(designs, run).runBeside(tests, tables));
+                targets, (tables, tests, run) -> new LitmusDesigns(designs, run).runBeside(tests, tables));
     }
 
     private SearchSettings searchSettings(Command command, KernelSearchChoice search) {
-        boolean seeded = command.commandLine().getParseResult().hasMatchedOption("--seed");
+        boolean hasSeedOption = command.commandLine().getParseResult().hasMatchedOption("--seed");
         return new SearchSettings(
                 cache.cache(),
                 kernel.mirror(),
-                seeded,
+                hasSeedOption,
                 search.strategies(),
                 search.journal(),
                 search.cluster(),
@@ -196,7 +191,7 @@ final class TargetOptions {
         if (patch != null) {
             kernelFiles.add(patch);
         }
-        Path config = linux.config();
+        Path config = buildOptions.config();
         if (config != null) {
             kernelFiles.add(config);
         }
@@ -226,7 +221,7 @@ final class TargetOptions {
      */
     void acceptAnyCoverage(Command command) {
         if (!command.commandLine().getParseResult().hasMatchedOption("--fail-under")) {
-            linux.acceptAnyCoverage();
+            buildOptions.acceptAnyCoverage();
         }
     }
 

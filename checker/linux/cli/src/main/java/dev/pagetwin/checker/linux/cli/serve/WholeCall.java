@@ -4,7 +4,6 @@ import dev.pagetwin.checker.cli.serve.Moves;
 import dev.pagetwin.checker.cli.serve.Surroundings;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.litmus.AnyCalls;
 import dev.pagetwin.checker.litmus.plan.CallPlans;
 import dev.pagetwin.checker.litmus.plan.Choosing;
 import dev.pagetwin.checker.litmus.plan.PlanMove;
@@ -21,12 +20,8 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Finishing;
 import dev.pagetwin.spec.state.MmId;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -38,13 +33,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * written as in a litmus test ({@code mmap mte=yes}), runs all the steps of one system call with nothing in
  * between. The kernel's free choices go the usual way: the call does what it asks for, and no allocation fails. A call
  * that cannot be made in the current state is refused with a {@link BadInput} that says why.
- *
- * <p>To run a call, its <em>plan</em> is followed move by move ({@link CallInProgress}). A {@link PlanMove} takes one
- * step or ends the call, and carries <em>remarks</em>: values that the call reports, such as its result.
  */
 record WholeCall(Call call) implements Moves.Move {
     /** Decides where Linux has a choice: every operation is available, and the policy is that of the newest release. */
-    private static final Choosing USUAL = new UsualChoices(op -> true, /* isRecent= */ true);
+    private static final Choosing USUAL_CHOICES = new UsualChoices(op -> true, /* isRecent= */ true);
 
     /**
      * Matches an argument's value that is written as the live page writes it in a step. That is an address such as
@@ -53,35 +45,18 @@ record WholeCall(Call call) implements Moves.Move {
      */
     private static final Pattern VALUE_OF_STEP = Pattern.compile("(?<==)([vo]\\d+|[a-f])\\b");
 
-    /**
-     * The calls that the live page does not suggest. In the model, each either has no effect of its own or duplicates
-     * another call.
-     */
-    private static final Set<CallType> NOT_OFFERED = EnumSet.of(
-            CallType.OBSERVE,
-            CallType.SLEEP,
-            CallType.THP,
-            CallType.VMLCK,
-            CallType.NOHUGEPAGE,
-            CallType.MEM_READ,
-            CallType.MEM_WRITE,
-            CallType.VM_READ,
-            CallType.VM_WRITE,
-            CallType.FILE_SPLICE,
-            CallType.PROCESS_MADVISE,
-            CallType.DONTNEED_LOCKED);
-
     /** Whether a line begins with the name of a call. */
     static boolean isCall(String line) {
-        String name = line.split(" ", 2)[0];
+        String name = firstWord(line);
         return Stream.of(CallType.values()).anyMatch(type -> type.text().equals(name));
     }
 
     /**
      * Parses a line that the user has typed. Missing processes and addresses are taken from {@code near}, which
-     * describes the memory page that the user has selected. */
+     * describes the memory page that the user has selected.
+     */
     static WholeCall parse(String line, Surroundings near) {
-        List<String> arguments = CallType.named(line.split(" ", 2)[0]).args().stream()
+        List<String> arguments = CallType.named(firstWord(line)).args().stream()
                 .map(Arg::text)
                 .toList();
         // Add each of these four arguments that the call takes and the user has left out.
@@ -90,59 +65,17 @@ record WholeCall(Call call) implements Moves.Move {
             return new WholeCall(
                     Call.parse(VALUE_OF_STEP.matcher(complete).replaceAll(value -> inDecimal(value.group()))));
         } catch (IllegalArgumentException e) {
-            throw new BadInput(line.split(" ", 2)[0] + ": " + e.getMessage());
+            throw new BadInput(firstWord(line) + ": " + e.getMessage());
         }
     }
 
-    private static boolean isModelled(Call call) {
-        // lacking() names the part of a call that the model does not support, or returns null.
-        return CallPlans.lacking(call) == null;
+    private static String firstWord(String line) {
+        return line.split(" ", 2)[0];
     }
 
     /** Converts a match of {@link #VALUE_OF_STEP}: {@code b} becomes {@code 11}, and {@code v2} becomes {@code 2}. */
     private static String inDecimal(String value) {
         return value.length() == 1 ? String.valueOf(Integer.parseInt(value, 16)) : value.substring(1);
-    }
-
-    /**
-     * Returns the calls of one type that the live page suggests for a process. A <em>form</em> is the call with one
-     * usual set of arguments. Each form is offered for the selected memory page, and again for its whole folio. Forms
-     * that the model cannot run are left out.
-     */
-    static List<WholeCall> forms(CallType type, MmId mm, Surroundings near) {
-        if (NOT_OFFERED.contains(type) || !isModelled(Call.of(type))) {
-            return List.of();
-        }
-
-        List<Call> usual = new ArrayList<>(AnyCalls.formsOf(type));
-        // The live page displays the first form, so move the dull forms to the end (false sorts before true).
-        usual.sort(Comparator.comparing(form -> isDull(type, form)));
-        if (type == CallType.MMAP) {
-            // The usual forms have no shared mapping.
-            usual.add(usual.get(0).with(Arg.MAP, "shared"));
-        }
-        // Aim each form at the selected page. near.hole() is an unmapped address, as the destination of a move.
-        List<Call> forms = usual.stream()
-                .map(form -> form.with(Arg.MM, mm.index())
-                        .with(Arg.VA, near.va().index())
-                        .with(Arg.CHILD, near.child().index())
-                        .with(Arg.TO, near.hole().index())
-                        .with(Arg.TAG, 1)
-                        .with(Arg.DATA, 1))
-                .filter(form -> isModelled(form))
-                .toList();
-        Stream<Call> onFolio = forms.stream()
-                .filter(form -> type.takes(Arg.LEN))
-                .map(form -> form.with(Arg.VA, near.folioStart().index()).with(Arg.LEN, near.folioPages()));
-        return Stream.concat(forms.stream(), onFolio)
-                .distinct()
-                .map(WholeCall::new)
-                .toList();
-    }
-
-    /** Whether a form shows little: an mmap without tags, or another call with only default arguments. */
-    private static boolean isDull(CallType type, Call form) {
-        return type == CallType.MMAP ? !form.has(Arg.MTE) : form.equals(Call.of(type));
     }
 
     @Override
@@ -167,45 +100,44 @@ record WholeCall(Call call) implements Moves.Move {
     public void makeIn(LiveRun run) {
         Machine start = run.machine();
         CallInProgress running = begin(start);
-        PlanMove last = running.finishIn(run);
+        PlanMove lastMove = running.finishIn(run);
         if (!run.isOver()) {
-            requireEffect(last, running, start);
+            requireEffect(lastMove, running, start);
         }
     }
 
     private CallInProgress begin(Machine start) {
         checkArguments(start);
-        return CallInProgress.on(start.bounds(), call, USUAL);
+        return CallInProgress.on(start.bounds(), call, USUAL_CHOICES);
     }
 
     /**
      * Refuses a call that could not finish, that needs something the model lacks, or that took no step.
      *
-     * @param last the call's last move, or null if it did not finish
+     * @param lastMove the call's last move, or null if it did not finish
      */
-    private void requireEffect(@Nullable PlanMove last, CallInProgress ended, Machine start) {
-        if (last == null) {
-            List<String> unfinished = Finishing.unfinished(start);
-            // unfinished lists other work in progress, for which the call may be waiting. Each text follows the words
-            // "... is not possible: ".
+    private void requireEffect(@Nullable PlanMove lastMove, CallInProgress ended, Machine start) {
+        if (lastMove == null) {
+            List<String> otherWorkInProgress = Finishing.unfinished(start);
+            // For example: "mmap is not possible: one of its steps is not, or the machine has no room".
             throw refusal(
-                    unfinished.isEmpty()
+                    otherWorkInProgress.isEmpty()
                             ? "one of its steps is not, or the machine has no room"
-                            : "it waits; in progress: " + String.join(", ", unfinished));
+                            : "it waits; in progress: " + String.join(", ", otherWorkInProgress));
         }
-        Optional<String> lacking = firstRemark(last, Remark.Kind.LACKS);
+        Optional<String> lacking = firstRemark(lastMove, Remark.Kind.LACKS);
         if (lacking.isPresent()) {
             throw refusal("the model lacks " + lacking.get());
         }
         if (ended.steps().isEmpty()) {
-            throw refusal(firstRemark(last, Remark.Kind.RESULT)
-                    .or(() -> firstRemark(last, Remark.Kind.SIGNAL))
+            throw refusal(firstRemark(lastMove, Remark.Kind.RESULT)
+                    .or(() -> firstRemark(lastMove, Remark.Kind.SIGNAL))
                     .map(end -> "it only gives " + end)
                     .orElse("it has nothing to do"));
         }
     }
 
-    /** The text of a move's first remark of this kind, such as the call's result. */
+    /** The first value of this kind that a move reports, such as the call's result or the signal that ends it. */
     private static Optional<String> firstRemark(PlanMove move, Remark.Kind kind) {
         return move.remarks().stream()
                 .filter(remark -> remark.kind() == kind)

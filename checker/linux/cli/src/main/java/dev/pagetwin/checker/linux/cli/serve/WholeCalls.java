@@ -61,7 +61,7 @@ public final class WholeCalls implements Moves {
     public List<Move> offered(MmId mm, Surroundings near) {
         List<Move> calls = new ArrayList<>();
         for (CallType type : CallType.values()) {
-            calls.addAll(WholeCall.forms(type, mm, near));
+            calls.addAll(OfferedCalls.of(type, mm, near));
         }
         return calls;
     }

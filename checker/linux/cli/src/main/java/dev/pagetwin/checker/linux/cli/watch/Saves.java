@@ -35,19 +35,19 @@ final class Saves implements AutoCloseable {
      * How long the files must stay unchanged before a save is reported. One save may consist of several writes, and a
      * git checkout of many.
      */
-    private static final Duration QUIET = Duration.ofMillis(100);
+    private static final Duration QUIET_PERIOD = Duration.ofMillis(100);
 
     /**
      * Matches the files that count in a directory of patches: quilt's {@code series} file, and patches that are not
      * hidden. Other files are ignored, since they may be the output of a run.
      */
-    private static final Pattern PATCH = Pattern.compile("series|[^.].*\\.(patch|diff|mbox|mbx|eml)(\\.gz)?");
+    private static final Pattern PATCH_FILE_NAME = Pattern.compile("series|[^.].*\\.(patch|diff|mbox|mbx|eml)(\\.gz)?");
 
     private final Watch.Inputs inputs;
-    /** The inotify watches. {@code add} and {@code addBelow} watch a directory, and {@code take} fetches the events. */
+    /** The inotify watches. */
     private final DirectoryEvents events = new DirectoryEvents();
     /** Watches the sources of the kernel tree. Null without {@code --tree}. */
-    private final @Nullable TreeWatch tree;
+    private final @Nullable TreeWatch treeWatch;
 
     /** The stamps from before the last run, so that a save during a run is noticed afterwards. */
     private Stamps stampsOfLastRun = new Stamps(Map.of(), Map.of());
@@ -61,7 +61,7 @@ final class Saves implements AutoCloseable {
     Saves(Watch.Inputs inputs) {
         Path linux = inputs.tree();
         this.inputs = inputs;
-        this.tree = linux == null ? null : new TreeWatch(linux);
+        this.treeWatch = linux == null ? null : new TreeWatch(linux);
     }
 
     /** Takes the first stamps. Only later changes count as saves. */
@@ -75,15 +75,16 @@ final class Saves implements AutoCloseable {
     }
 
     /**
-     * Waits until files have changed and then stayed the same for {@link #QUIET}. Returns null if the user interrupts.
+     * Waits until files have changed and then stayed the same for {@link #QUIET_PERIOD}. Returns null if the user
+     * interrupts.
      */
     @Nullable
     Saved await(Stop stop) {
         SortedSet<Path> kernelFiles = new TreeSet<>();
         Stamps latest = stampsOfLastRun;
         while (!stop.shouldStop()) {
-            LockSupport.parkNanos(QUIET.toNanos());
-            List<Path> changedSources = tree == null ? List.of() : tree.take();
+            LockSupport.parkNanos(QUIET_PERIOD.toNanos());
+            List<Path> changedSources = treeWatch == null ? List.of() : treeWatch.take();
             kernelFiles.addAll(changedSources);
             Stamps earlier = latest;
             if (!events.take().isEmpty()) {
@@ -120,17 +121,17 @@ final class Saves implements AutoCloseable {
         Map<Path, String> tests = new LinkedHashMap<>();
         for (Path argument : inputs.tests()) {
             for (Path test : testsOf(CexFiles.named(argument))) {
-                String stamp = filesOf(test).stream().map(this::stamp).collect(Collectors.joining());
+                String stamp = filesOf(test).stream().map(this::watchAndStamp).collect(Collectors.joining());
                 // An empty stamp means that the files are missing. A kernel selftest is kept anyway, because the patch
                 // series may add it.
-                boolean isSelftest = tree != null && test.normalize().startsWith(UserProgram.SELFTESTS);
+                boolean isSelftest = treeWatch != null && test.normalize().startsWith(UserProgram.SELFTESTS);
                 if (!stamp.isEmpty() || isSelftest) {
                     tests.put(test, stamp);
                 }
             }
         }
         Map<Path, String> kernelFiles = new HashMap<>();
-        kernelFiles().forEach(file -> kernelFiles.put(file, stamp(file)));
+        kernelFiles().forEach(file -> kernelFiles.put(file, watchAndStamp(file)));
         return new Stamps(tests, kernelFiles);
     }
 
@@ -141,7 +142,6 @@ final class Saves implements AutoCloseable {
         }
         // Watch the parent too, in case the directory is replaced.
         events.add(argument.resolve(".."));
-        // addBelow() watches the directory and its subdirectories, and returns the files in them.
         return events.addBelow(argument).stream()
                 .filter(file -> file.toString().endsWith(Litmus.EXTENSION))
                 .sorted()
@@ -171,14 +171,14 @@ final class Saves implements AutoCloseable {
      * build directory.
      */
     private List<Path> kernelFiles() {
-        List<Path> files = new ArrayList<>(tree == null ? List.of() : tree.headFiles());
+        List<Path> files = new ArrayList<>(treeWatch == null ? List.of() : treeWatch.headFiles());
         for (Path path : inputs.kernelFiles()) {
             // A file named "series" is quilt's list of the patches that lie beside it.
             if (path.endsWith("series") && Files.isRegularFile(path)) {
                 files.addAll(patchesBelow(Directories.parent(path)));
             } else if (!Files.isDirectory(path)) {
                 files.add(path);
-            } else if (tree == null) {
+            } else if (treeWatch == null) {
                 // In a build directory, watch only the kernel image.
                 files.add(path.resolve(BuiltKernel.BUILT));
             } else {
@@ -190,12 +190,12 @@ final class Saves implements AutoCloseable {
 
     private List<Path> patchesBelow(Path directory) {
         return events.addBelow(directory).stream()
-                .filter(file -> PATCH.matcher(Directories.name(file)).matches())
+                .filter(file -> PATCH_FILE_NAME.matcher(Directories.name(file)).matches())
                 .toList();
     }
 
     /** Watches a file and, if it is a link, its target. Returns its stamp, which is empty if there is no file. */
-    private String stamp(Path file) {
+    private String watchAndStamp(Path file) {
         events.add(Directories.parent(file));
         try {
             events.add(Directories.parent(file.toRealPath()));
@@ -208,8 +208,8 @@ final class Saves implements AutoCloseable {
     @Override
     public void close() {
         events.close();
-        if (tree != null) {
-            tree.close();
+        if (treeWatch != null) {
+            treeWatch.close();
         }
     }
 }

@@ -19,8 +19,8 @@ import java.util.regex.Pattern;
 final class TreeWatch implements AutoCloseable {
     /**
      * The paths that a kernel build may read: sources by their suffix, makefiles and Kconfig files, and scripts without
-     * a suffix. This lists what counts, because a list of what to ignore could miss one of our own reports. Writing
-     * that would then start the next run, without end.
+     * a suffix. The pattern names the files that count, and not the files to ignore. Otherwise a report that pagetwin
+     * writes into the tree might count as a change, and each run would start the next.
      */
     private static final Pattern SOURCE = Pattern.compile(".*\\.([chS]|rs|lds|tbl|sh|awk|pl|bc|asn1|mk|uc)|.*_shipped"
             + "|(.*/)?(Makefile|Kbuild|Kconfig|localversion)[^/]*|(scripts|arch/arm64/tools)/(.*/)?[a-z][^/.]*");

@@ -93,21 +93,21 @@ public final class Watch {
      * test.
      */
     private void runAfterSave(Saves.Saved saved, List<Path> allTests) {
-        boolean newKernel = !saved.kernelFiles().isEmpty();
-        if (newKernel) {
+        boolean kernelHasChanged = !saved.kernelFiles().isEmpty();
+        if (kernelHasChanged) {
             closeKernel.run();
         }
-        List<Path> tests = newKernel ? allTests : saved.tests();
-        List<Path> overdue = allTests.stream()
+        List<Path> tests = kernelHasChanged ? allTests : saved.tests();
+        List<Path> testsToRetry = allTests.stream()
                 .filter(test -> testsWithoutResult.contains(test) && !tests.contains(test))
                 .toList();
         printLine("");
-        if (!overdue.isEmpty()) {
-            printLine("watch: " + abbreviate(overdue) + " had no result yet");
-            run(overdue, overdue);
+        if (!testsToRetry.isEmpty()) {
+            printLine("watch: " + abbreviate(testsToRetry) + " had no result yet");
+            run(testsToRetry, testsToRetry);
         }
         if (!tests.isEmpty() && !command.stop().shouldStop()) {
-            printLine("watch: " + abbreviate(newKernel ? saved.kernelFiles() : tests) + " changed");
+            printLine("watch: " + abbreviate(kernelHasChanged ? saved.kernelFiles() : tests) + " changed");
             run(tests, tests);
         }
     }
