@@ -51,7 +51,7 @@ final class AdiSandbox {
         this.coverage = compiler.coverage();
         this.blockTags = new AdiBlockTags(env);
         int heapBytes = heapBytes(env.geometry());
-        this.instance = compiler.sandbox(
+        this.instance = compiler.newSandbox(
                 defines(env.geometry().granules()),
                 Heap.wasmPagesFor(heapBytes),
                 importHandlers(),
@@ -59,7 +59,7 @@ final class AdiSandbox {
         this.locks = new LocksInC(instance.memory()::readCString);
         instance.export("start").call();
         // Saved tags can look like pointers into a buffer, so only the start of an allocation is taken for a pointer.
-        this.heap = Heap.in(instance, heapBytes, Heap.PointerTargets.TO_START);
+        this.heap = Heap.ofSandbox(instance, heapBytes, Heap.PointerTargets.TO_START);
         if (!reportsLeaks) {
             heap.ignoreLeaks();
         }
@@ -174,7 +174,7 @@ final class AdiSandbox {
     private long alloc(int bytes) {
         if (!allocationsMayFail && !isInspecting) {
             // Tell the coverage report that the failure of this allocation is never tested.
-            coverage.substituted(Substitution.RELIABLE_ALLOCATION);
+            coverage.recordSubstitution(Substitution.RELIABLE_ALLOCATION);
         }
         boolean injectsFailure = allocationsMayFail && !env.allocTagBuffer();
         if (injectsFailure) {

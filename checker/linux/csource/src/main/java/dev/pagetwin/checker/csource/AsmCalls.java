@@ -36,7 +36,7 @@ final class AsmCalls {
     private AsmCalls() {}
 
     /** Returns the rewritten IR, with a declaration of each function that it now calls. */
-    static String of(String ir) {
+    static String rewrite(String ir) {
         Map<String, String> declarationsByName = new LinkedHashMap<>();
         List<String> lines = new ArrayList<>();
         for (String line : ir.lines().toList()) {

@@ -17,7 +17,7 @@ final class EntryPoints {
      * If the files do not define a hook of core mm, pagetwin calls an arm64 function in its place. This maps each such
      * fallback function to its hook.
      */
-    static final Map<String, String> FALLBACKS = Map.of(
+    static final Map<String, String> HOOK_BY_FALLBACK = Map.of(
             "mte_save_tags", "arch_prepare_to_swap",
             "mte_restore_tags", "arch_swap_restore",
             "mte_invalidate_tags", "arch_swap_invalidate_page",
@@ -45,7 +45,7 @@ final class EntryPoints {
     private EntryPoints() {}
 
     /** The types of a signature's parameters, such as {@code int, struct page *}. Every integer type is {@code int}. */
-    static String parameters(String signature) {
+    static String parameterTypes(String signature) {
         String list = signature.substring(signature.lastIndexOf('(') + 1, signature.lastIndexOf(')'));
         List<String> types = new ArrayList<>();
         for (String parameter : list.split(",", -1)) {
@@ -63,25 +63,25 @@ final class EntryPoints {
     /** Whether the function that serves as a hook takes a folio. */
     static boolean takesFolio(Map<String, String> functions, String hook, String fallback) {
         String signature = functions.getOrDefault(hook, functions.getOrDefault(fallback, "()"));
-        return parameters(signature).endsWith("struct folio *");
+        return parameterTypes(signature).endsWith("struct folio *");
     }
 
     /** Whether an export wrapper calls {@code name}. {@code functions} has the signatures of all defined functions. */
     static boolean isCalled(String name, Map<String, String> functions) {
-        String hook = FALLBACKS.get(name);
+        String hook = HOOK_BY_FALLBACK.get(name);
         boolean isUnneededFallback = hook != null && functions.containsKey(hook);
         return PARAMETERS.containsKey(name) && !isUnneededFallback;
     }
 
     /** A line for each entry point whose parameters the wrappers cannot supply, by its name. */
-    static Map<String, String> unknownSignatures(Map<String, String> functions) {
+    static Map<String, String> describeUnknownSignatures(Map<String, String> functions) {
         Map<String, String> lines = new TreeMap<>();
         functions.forEach((name, signature) -> {
             List<String> expected = PARAMETERS.get(name);
-            if (expected != null && isCalled(name, functions) && !expected.contains(parameters(signature))) {
+            if (expected != null && isCalled(name, functions) && !expected.contains(parameterTypes(signature))) {
                 lines.put(
                         name,
-                        name + " takes (" + parameters(signature) + "), but pagetwin can only call it with ("
+                        name + " takes (" + parameterTypes(signature) + "), but pagetwin can only call it with ("
                                 + String.join(") or (", expected) + ")");
             }
         });

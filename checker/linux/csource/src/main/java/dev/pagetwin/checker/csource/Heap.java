@@ -87,9 +87,9 @@ final class Heap {
     }
 
     /** Creates the heap of a fresh sandbox. Its snapshots include all the sandbox's global variables. */
-    static Heap in(WasmInstance sandbox, int bytes, PointerTargets pointerTargets) {
+    static Heap ofSandbox(WasmInstance sandbox, int bytes, PointerTargets pointerTargets) {
         return new Heap(
-                sandbox.memory(), sandbox.address("__global_base"), sandbox.variablesEnd(), bytes, pointerTargets);
+                sandbox.memory(), sandbox.addressOf("__global_base"), sandbox.variablesEnd(), bytes, pointerTargets);
     }
 
     /** The WebAssembly pages that a sandbox needs for a heap of this size, and for everything below the heap. */

@@ -17,7 +17,7 @@ import java.util.List;
  *
  * <p>Where an answer is not the model's own, a {@link Substitution} is recorded, so that the report can say so.
  */
-final class HookFolio implements TableMemory.Entries {
+final class HookFolio implements TableMemory.ForwardedWords {
     /** The scratch page to which the checker restores a slot's saved tags, in order to read them. */
     static final int PEEK_PFN = 0xfffff;
 
@@ -109,7 +109,7 @@ final class HookFolio implements TableMemory.Entries {
     /** Records a substitution for the report, unless the running call is the checker's own, on a scratch page. */
     void recordSubstitution(Substitution substitution) {
         if (runningHook == Hook.NONE || !isScratchPage(folioHead)) {
-            coverage.substituted(substitution);
+            coverage.recordSubstitution(substitution);
         }
     }
 

@@ -31,7 +31,7 @@ record IncludeDirectory(Path root) {
     void addShim(Shim shim) throws IOException {
         Files.createDirectories(root.resolve(OWN_FILES));
         String resourceDirectory = shim.name().toLowerCase(Locale.ROOT);
-        for (String name : shim.sources()) {
+        for (String name : shim.supportFiles()) {
             copyResource(resourceDirectory, name);
         }
         copyResource(resourceDirectory, "kernel.h");
@@ -73,7 +73,7 @@ record IncludeDirectory(Path root) {
      */
     List<CFile> writeUserIncludes(List<Path> includes, List<CFile> treeHeaders) throws IOException {
         Set<String> needed = new HashSet<>();
-        treeHeaders.forEach(header -> needed.addAll(header.words()));
+        treeHeaders.forEach(header -> needed.addAll(header.tokens()));
         treeHeaders.forEach(header -> needed.removeAll(header.declaredNames()));
         StringBuilder early = new StringBuilder();
         StringBuilder late = new StringBuilder();

@@ -21,7 +21,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
  * Decides whether a failure of patched C code is the patch's fault, or is inherited from the <em>base</em>, which is
  * the same code without the patch.
  *
- * <p>{@link #setsAside} runs the failing steps on the base. If the base fails in the same way or earlier, the failure
+ * <p>{@link #recordIfInherited} runs the failing steps on the base. If the base fails in the same way or earlier, the failure
  * is <em>inherited</em>: it is remembered for the report, but does not count against the patch. The steps are run for
  * every failure, because two different bugs can break the same property.
  */
@@ -43,7 +43,7 @@ public final class InheritedFailures {
     }
 
     /** Whether the base fails these steps too. If so, the failure is remembered. Any thread may ask. */
-    public boolean setsAside(Bounds bounds, Compare compare, List<Op> ops, Divergence failure) {
+    public boolean recordIfInherited(Bounds bounds, Compare compare, List<Op> ops, Divergence failure) {
         Divergence baseFailure = Run.of(bounds, base, compare, ops).divergence();
         if (baseFailure != null && isUnrelatedLeak(baseFailure, failure)) {
             // A leak does not change what a program reads, so it cannot explain the patched code's failure.
@@ -145,7 +145,7 @@ public final class InheritedFailures {
      * Describes the failures that may or may not be the patch's fault. Only the patched code had them, but in the same
      * tests the base had already failed at an earlier step.
      */
-    public List<String> undecided() {
+    public List<String> describeUndecidedFailures() {
         return maskedByBase.stream()
                 .filter(name -> !baseFailures.contains(name))
                 .map(name -> "the patched code " + name + " in steps in which the base fails earlier")

@@ -31,6 +31,6 @@ public enum KernelSource {
 
     /** The headers that the file takes from its tree. All others are stubs. */
     public List<String> headers() {
-        return shim.headers();
+        return shim.treeHeaders();
     }
 }

@@ -43,7 +43,7 @@ final class MissingNames {
                 name, location + verb + " " + name + ", which neither pagetwin's stubs nor the given files define");
     }
 
-    void addOther(String line) {
+    void addUnfixableProblem(String line) {
         unfixableLines.add(line);
     }
 
@@ -98,7 +98,7 @@ final class MissingNames {
     /**
      * Returns the exception that lists all the problems. It reports them as a limit of pagetwin, not as the user's bug.
      */
-    SourceException refusal() {
+    SourceException toException() {
         List<String> lines = new ArrayList<>(names.values());
         lines.addAll(unfixableLines);
         if (!names.isEmpty()) {
@@ -106,6 +106,6 @@ final class MissingNames {
                     "missing: " + String.join(", ", names.keySet())
                             + ". Add their C file to --source, or define them in a header of your own and pass it with --include FILE");
         }
-        return StubLimits.limit(lines);
+        return StubLimits.limitException(lines);
     }
 }

@@ -78,7 +78,7 @@ final class ModuleBuilder {
     /** Compiles and links with these defines. Only one thread at a time may call this method. */
     WasmModule build(List<String> defines, boolean isFirstBuild) throws SourceException, IOException {
         List<String> options = new ArrayList<>(OPTIONS);
-        options.addAll(shim.options());
+        options.addAll(shim.compilerOptions());
         options.addAll(defines);
         options.add("-I" + directory);
         lineProbes = new LineProbes();
@@ -90,7 +90,7 @@ final class ModuleBuilder {
 
     /** The location of a line probe, such as {@code mteswap.c:57}. */
     String locationOfLineProbe(int number) {
-        return lineProbes.place(number);
+        return lineProbes.locationOf(number);
     }
 
     /** Returns the object files. */
@@ -103,7 +103,7 @@ final class ModuleBuilder {
             try {
                 compile(file, options, object, isFirstBuild);
             } catch (SourceException e) {
-                if (!e.isLimit()) {
+                if (!e.isStubLimit()) {
                     throw e;
                 }
                 stubLimitError = e; // go on, so that the error can list the missing names of all files
@@ -112,7 +112,7 @@ final class ModuleBuilder {
         }
         if (stubLimitError != null) {
             MissingNames missing = findMissingNames(options);
-            throw missing.isEmpty() ? stubLimitError : missing.refusal();
+            throw missing.isEmpty() ? stubLimitError : missing.toException();
         }
         return objects;
     }
@@ -128,7 +128,7 @@ final class ModuleBuilder {
         boolean patchChangesDefinitions = !coverage.definitions().isEmpty();
         if (isFirstBuild && patchChangesDefinitions) {
             // The coverage report needs the preprocessor's output to judge the macros that the patch changes.
-            coverage.definitions().preprocessed(clang.preprocess(file, arguments, directory));
+            coverage.definitions().addActiveMacros(clang.preprocess(file, arguments, directory));
         }
         try {
             compileText(file, source, arguments, object);
@@ -148,7 +148,7 @@ final class ModuleBuilder {
     /** Redirects each missing header to the stub header. Returns whether any was missing. */
     private boolean redirectMissingHeaders(Path file, List<String> options) throws SourceException, IOException {
         boolean addedHeader = false;
-        for (String header : clang.missing(file, options, directory)) {
+        for (String header : clang.missingHeaders(file, options, directory)) {
             addedHeader |= includeDirectory.redirectToStubs(header);
         }
         return addedHeader;
@@ -164,18 +164,18 @@ final class ModuleBuilder {
         }
         wholeFileError = error;
         try {
-            compileText(file, sources.parsed(file).only(called), arguments, object);
+            compileText(file, sources.parsed(file).excerptWith(called), arguments, object);
         } catch (SourceException excerptFailure) {
             // If the whole file failed because of the user's mistake, report that mistake. If it failed because the
             // stubs lack something, report the excerpt's error instead, which is about the code that we really need.
-            throw error.isLimit() ? markIfStubLimit(excerptFailure, file, source) : error;
+            throw error.isStubLimit() ? markIfStubLimit(excerptFailure, file, source) : error;
         }
         coverage.addBuildNote(file.getFileName() + " does not compile as a whole, so only its hooks were built");
     }
 
     /** Marks a compiler error as a limit of pagetwin, if it comes from something that the stubs lack. */
     private SourceException markIfStubLimit(SourceException failure, Path file, String source) throws IOException {
-        return StubLimits.classify(failure, file.toString(), source, includeDirectory.stubHeaderText());
+        return StubLimits.markIfStubLimit(failure, file.toString(), source, includeDirectory.stubHeaderText());
     }
 
     /** Adds coverage probes to {@code source}, which is the text of {@code file} or an excerpt, and compiles it. */
@@ -189,8 +189,8 @@ final class ModuleBuilder {
         }
         // SPARC's inline assembly is replaced with calls in the LLVM IR.
         Path ir = directory.resolve("text.ll");
-        clang.translate(instrumented, options, ir);
-        Files.writeString(ir, AsmCalls.of(CFile.textOf(ir)));
+        clang.compileToIr(instrumented, options, ir);
+        Files.writeString(ir, AsmCalls.rewrite(CFile.textOf(ir)));
         clang.compile(
                 ir,
                 file,
@@ -202,11 +202,11 @@ final class ModuleBuilder {
     /** Compiles the shim's files and the C code behind the probes, {@code lines.c}. Returns the object files. */
     private List<Path> compileSupportFiles(List<String> commonOptions) throws SourceException, IOException {
         // lines.c can be generated only now that the number of probes is known.
-        Files.writeString(includeDirectory.ownFile("lines.c"), lineProbes.counter(coverage.size()));
+        Files.writeString(includeDirectory.ownFile("lines.c"), lineProbes.runtimeSource(coverage.probeCount()));
         // Tell the shim's wrappers which functions the user's files define.
         List<String> options = new ArrayList<>(commonOptions);
-        options.addAll(Shim.defines(sources.functions()));
-        List<String> supportFiles = new ArrayList<>(shim.sources());
+        options.addAll(Shim.defines(sources.functionSignatures()));
+        List<String> supportFiles = new ArrayList<>(shim.supportFiles());
         supportFiles.add("lines.c");
         List<Path> objects = new ArrayList<>();
         for (String name : supportFiles) {

@@ -58,7 +58,7 @@ final class ModuleLinker {
         List<String> options = new ArrayList<>(EXPORTS);
         // An entry point may have a signature that pagetwin does not know, and then no wrapper calls it. Export it
         // anyway. Otherwise the linker would drop it, and would not report the undefined names that it uses.
-        for (String name : EntryPoints.unknownSignatures(sources.functions()).keySet()) {
+        for (String name : EntryPoints.describeUnknownSignatures(sources.functionSignatures()).keySet()) {
             options.add("--export-if-defined=" + name);
         }
         MissingNames missing = sources.problemsWithSignatures();
@@ -74,7 +74,7 @@ final class ModuleLinker {
         WasmModule code = new WasmModule(Files.readAllBytes(module), lineProbes);
         addUnknownImports(code, missing);
         if (!missing.isEmpty()) {
-            throw missing.refusal();
+            throw missing.toException();
         }
         return code;
     }
@@ -107,8 +107,8 @@ final class ModuleLinker {
             } else if (mismatch.find()) {
                 String name = String.valueOf(mismatch.group(1));
                 // An entry point with an unknown signature is on the list already.
-                if (!EntryPoints.unknownSignatures(sources.functions()).containsKey(name)) {
-                    missing.addOther(
+                if (!EntryPoints.describeUnknownSignatures(sources.functionSignatures()).containsKey(name)) {
+                    missing.addUnfixableProblem(
                             sources.locationOf(name) + name + " has one signature here, and another in pagetwin's stubs "
                                     + "or in a call. If only its prototype is missing, pass that with --include FILE");
                 }
@@ -118,22 +118,22 @@ final class ModuleLinker {
 
     /** Reports each function that the module imports but Java does not implement. */
     private void addUnknownImports(WasmModule code, MissingNames missing) throws SourceException {
-        for (String name : code.calls()) {
-            if (shim.known().contains(name) || name.equals(COVERAGE_IMPORT)) {
+        for (String name : code.importNames()) {
+            if (shim.knownImports().contains(name) || name.equals(COVERAGE_IMPORT)) {
                 continue;
             }
             SourceException compileError = wholeFileError;
-            if (compileError != null && sources.functions().containsKey(name)) {
+            if (compileError != null && sources.functionSignatures().containsKey(name)) {
                 throw compileError; // the user has defined the function, but it was left out of the excerpt
             }
             // If the files lack a hook such as arch_prepare_to_swap, the shim calls an older function such as
             // mte_save_tags in its place. If the files do not even mention the older function, they lack both.
-            String hook = EntryPoints.FALLBACKS.get(name);
+            String hook = EntryPoints.HOOK_BY_FALLBACK.get(name);
             if (hook != null && sources.locationOf(name).isEmpty()) {
                 throw new SourceException(sources.cFiles().get(0) + ": a tag store must define " + hook + " or " + name);
             }
             if (name.startsWith(AsmCalls.PREFIX)) {
-                missing.addOther(sources.cFiles().get(0) + ": has assembly that is not modelled: "
+                missing.addUnfixableProblem(sources.cFiles().get(0) + ": has assembly that is not modelled: "
                         + name.substring(AsmCalls.PREFIX.length()));
             } else {
                 missing.add(name, sources.locationOf(name), "calls");

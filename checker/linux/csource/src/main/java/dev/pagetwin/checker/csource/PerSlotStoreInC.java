@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>This small snapshot allows symmetry reduction: a search treats states as equal if they differ only in the
  * numbering of slots. Loading a snapshot resets the C code and saves each slot's tags again.
  *
- * <p>This is sound only if the saved tags determine all of the C state. {@link #fits} tests that beforehand, and every
+ * <p>This is sound only if the saved tags determine all of the C state. {@link #passesTrial} tests that beforehand, and every
  * snapshot verifies it.
  */
 final class PerSlotStoreInC extends StoreInC {
@@ -40,7 +40,7 @@ final class PerSlotStoreInC extends StoreInC {
     }
 
     /** Runs a short random test of whether the store's only state is the saved tags of each slot. */
-    static boolean fits(SourceCompiler compiler) {
+    static boolean passesTrial(SourceCompiler compiler) {
         Bounds bounds = Presets.family("fork+swapoff").get(0).bounds();
         PerSlotStoreInC store = new PerSlotStoreInC(compiler);
         Twin twin = new Twin(bounds, Reference.boot(bounds, store, Paths.REFERENCE), Compare.STATE, Observer.NONE);
@@ -75,10 +75,10 @@ final class PerSlotStoreInC extends StoreInC {
 
     /** Whether the C state can be rebuilt from the saved tags alone. Leaves the state as it was. */
     private boolean hasOnlySavedTags() {
-        long[] actualState = calls().state();
+        long[] actualState = calls().snapshot();
         try {
             calls().rebuildFrom(allSavedTags());
-            return Arrays.equals(actualState, calls().state());
+            return Arrays.equals(actualState, calls().snapshot());
         } catch (Trap savingAgainFails) {
             return false;
         } finally {

@@ -10,7 +10,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The environment that lets one kind of kernel file compile and run without the rest of the kernel.
  *
  * <p>A shim has stub headers that replace the kernel's, and export wrappers ({@code exports.c}) through which Java
- * calls the file's functions. Both are resources in the directory of the shim's name. {@link #of} picks the shim for a
+ * calls the file's functions. Both are resources in the directory of the shim's name. {@link #forFileDefining} picks the shim for a
  * file by the functions that the file defines.
  */
 enum Shim {
@@ -62,47 +62,47 @@ enum Shim {
             /* headers= */ List.of("arch/sparc/include/asm/adi_64.h", "arch/sparc/include/asm/mmu_64.h"),
             /* options= */ List.of());
 
-    private final List<String> sources;
+    private final List<String> supportFiles;
     private final List<String> entryPoints;
     private final Set<String> knownImports;
-    private final List<String> headers;
-    private final List<String> options;
+    private final List<String> treeHeaders;
+    private final List<String> compilerOptions;
 
     Shim(List<String> sources, List<String> entryPoints, Set<String> knownImports, List<String> headers, List<String> options) {
-        this.sources = sources;
+        this.supportFiles = sources;
         this.entryPoints = entryPoints;
         this.knownImports = knownImports;
-        this.headers = headers;
-        this.options = options;
+        this.treeHeaders = headers;
+        this.compilerOptions = options;
     }
 
     /** Support files compiled with the kernel's files. */
-    List<String> sources() {
-        return sources;
+    List<String> supportFiles() {
+        return supportFiles;
     }
 
     /** The kernel functions that Java calls. A file must define at least one of them to use this shim. */
-    List<String> roles() {
+    List<String> entryPoints() {
         return entryPoints;
     }
 
     /** The names of the functions that the C code may import from Java. */
-    Set<String> known() {
+    Set<String> knownImports() {
         return knownImports;
     }
 
     /** Headers taken from the kernel tree instead of the stubs. */
-    List<String> headers() {
-        return headers;
+    List<String> treeHeaders() {
+        return treeHeaders;
     }
 
     /** Compiler options, mostly the macros of the kernel's configuration. */
-    List<String> options() {
-        return options;
+    List<String> compilerOptions() {
+        return compilerOptions;
     }
 
     /** The shim for a file that defines these functions, or null. */
-    static @Nullable Shim of(Set<String> functions) {
+    static @Nullable Shim forFileDefining(Set<String> functions) {
         for (Shim shim : values()) {
             if (shim.entryPoints.stream().anyMatch(functions::contains)) {
                 return shim;
@@ -137,7 +137,7 @@ enum Shim {
                 options.add("-DOLD_" + name);
             }
             if (name.equals("mte_sync_tags")
-                    && EntryPoints.parameters(signature).equals("pte_t")) {
+                    && EntryPoints.parameterTypes(signature).equals("pte_t")) {
                 options.add("-DSINGLE_" + name);
             }
         });
@@ -151,6 +151,6 @@ enum Shim {
 
     /** Whether the signature also takes the old PTE. */
     static boolean hasOldPteArgument(String signature) {
-        return EntryPoints.parameters(signature).equals("pte_t, pte_t");
+        return EntryPoints.parameterTypes(signature).equals("pte_t, pte_t");
     }
 }

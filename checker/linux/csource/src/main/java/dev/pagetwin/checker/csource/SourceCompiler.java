@@ -37,7 +37,7 @@ final class SourceCompiler {
     /** The compiled module for each list of defines. */
     private final Map<List<String>, WasmModule> modules = new ConcurrentHashMap<>();
 
-    /** The set in which this thread's new sandboxes record the lines that they run. See {@link #trace}. */
+    /** The set in which this thread's new sandboxes record the lines that they run. See {@link #traceLinesInto}. */
     private final ThreadLocal<@Nullable BitSet> lineTraceOfThread = new ThreadLocal<>();
 
     /**
@@ -91,13 +91,13 @@ final class SourceCompiler {
 
     /**
      * Creates a sandbox that runs the module for these defines. The sandbox records the lines that it executes if
-     * {@link #trace} is active on this thread.
+     * {@link #traceLinesInto} is active on this thread.
      *
      * @param pages the size of its memory, in WebAssembly pages
      * @param importHandlers the Java implementations of the functions that the C code imports, by name
      * @param memory creates the sandbox's memory
      */
-    WasmInstance sandbox(
+    WasmInstance newSandbox(
             List<String> defines,
             int pages,
             Map<String, WasmInstance.ImportHandler> importHandlers,
@@ -111,17 +111,17 @@ final class SourceCompiler {
             if (created[0].isInspecting()) {
                 return BLOCK_NOT_RECORDED;
             }
-            coverage.hit((int) arguments[0]);
+            coverage.recordHit((int) arguments[0]);
             return BLOCK_RECORDED;
         });
         WasmInstance sandbox = new WasmInstance(module(defines), pages, handlers, memory);
         created[0] = sandbox;
-        sandbox.trace(lineTraceOfThread.get());
+        sandbox.traceLinesInto(lineTraceOfThread.get());
         return sandbox;
     }
 
     /** Makes this thread's new sandboxes record executed lines; null turns that off. */
-    void trace(@Nullable BitSet executedLines) {
+    void traceLinesInto(@Nullable BitSet executedLines) {
         if (executedLines == null) {
             lineTraceOfThread.remove();
         } else {
@@ -129,7 +129,7 @@ final class SourceCompiler {
         }
     }
 
-    /** The location and source text of a line that {@link #trace} has recorded. */
+    /** The location and source text of a line that {@link #traceLinesInto} has recorded. */
     String describeLine(int number) {
         return sources.withSourceText(builder.locationOfLineProbe(number));
     }
@@ -144,7 +144,7 @@ final class SourceCompiler {
     }
 
     /** Maps the names of all defined functions to their signatures. */
-    Map<String, String> functions() {
-        return sources.functions();
+    Map<String, String> functionSignatures() {
+        return sources.functionSignatures();
     }
 }

@@ -137,7 +137,7 @@ public final class SourceDesign implements Design {
         if (isAbove4k && !isPowerOfTwo) {
             return "no kernel has pages of this size";
         }
-        boolean hasTagStoreInC = adiCompiler != null || (tagsCompiler != null && StoreInC.isIn(tagsCompiler));
+        boolean hasTagStoreInC = adiCompiler != null || (tagsCompiler != null && StoreInC.isDefinedBy(tagsCompiler));
         int mostPagesInSwap = Math.min(bounds.slots(), bounds.mms() * bounds.vas());
         if (hasTagStoreInC && (bounds.slots() > MAX_SLOTS || mostPagesInSwap > MAX_PAGES_IN_SWAP)) {
             return "swap is too large for a store in C";
@@ -201,11 +201,11 @@ public final class SourceDesign implements Design {
             return false; // ADI saves tags by virtual address
         }
         SourceCompiler store = tagsCompiler;
-        if (store == null || !StoreInC.isIn(store)) {
+        if (store == null || !StoreInC.isDefinedBy(store)) {
             return true; // the Java reference's tag store is used, which saves tags by slot
         }
         // Run the random test, and keep it out of the coverage report.
-        return coverage.uncounted(() -> PerSlotStoreInC.fits(store));
+        return coverage.runWithoutCoverage(() -> PerSlotStoreInC.passesTrial(store));
     }
 
     /**
@@ -237,7 +237,7 @@ public final class SourceDesign implements Design {
         if (tagsCompiler == null) {
             return Reference.hooks(bounds.profile());
         }
-        if (!StoreInC.isIn(tagsCompiler)) {
+        if (!StoreInC.isDefinedBy(tagsCompiler)) {
             // The C code has no tag store, only functions for the tags of resident pages.
             return new PagesInC(tagsCompiler);
         }
@@ -265,7 +265,7 @@ public final class SourceDesign implements Design {
     @Override
     public boolean failsWithoutPatch(Bounds bounds, Compare compare, Run failed) {
         return inheritedFailures != null
-                && inheritedFailures.setsAside(bounds, compare, failed.ops(), failed.failure());
+                && inheritedFailures.recordIfInherited(bounds, compare, failed.ops(), failed.failure());
     }
 
     @Override
@@ -303,7 +303,7 @@ public final class SourceDesign implements Design {
             reasons.add("the runs that the base fails too do not count");
         }
         // Add the failures that may or may not be the patch's fault, because the base failed at an earlier step.
-        reasons.addAll(inheritedFailures.undecided());
+        reasons.addAll(inheritedFailures.describeUndecidedFailures());
         return reasons;
     }
 

@@ -75,7 +75,7 @@ final class SourceDesignBuilder {
         SourceDesign base = existing.isEmpty() ? null : compileBase(existing, includes, tree, directory);
         // Use the patched copy of each file that the patch changes, and add the files that it creates.
         List<Path> patchedFiles =
-                new ArrayList<>(files.stream().map(patch::applied).toList());
+                new ArrayList<>(files.stream().map(patch::patchedCopyOrOriginal).toList());
         patchedFiles.addAll(patch.addedFiles(patchedFiles));
         return compile(
                 patchedFiles, includes, List.of(copies, tree), directory.resolve("after"), base, patch.changes());
@@ -91,7 +91,7 @@ final class SourceDesignBuilder {
             return compileUnpatched(files, includes, List.of(tree), directory.resolve("before"));
         } catch (SourceException e) {
             // Dropping the headers cannot help if there are none, or if the stubs lack a name.
-            if (includes.isEmpty() || e.isLimit()) {
+            if (includes.isEmpty() || e.isStubLimit()) {
                 throw e;
             }
             return compileUnpatched(files, /* includes= */ List.of(), List.of(tree), directory.resolve("before-alone"));
@@ -150,7 +150,7 @@ final class SourceDesignBuilder {
             if (!Files.isReadable(file)) {
                 throw new SourceException(file + ": no such file");
             }
-            Shim shim = Shim.of(new CFile(CFile.textOf(file)).functions().keySet());
+            Shim shim = Shim.forFileDefining(new CFile(CFile.textOf(file)).functionSignatures().keySet());
             if (shim == null) {
                 helpers.add(file);
             } else {
@@ -160,7 +160,7 @@ final class SourceDesignBuilder {
         if (groups.isEmpty()) {
             throw new SourceException(files.get(0) + ": defines no function that pagetwin can call, expected one of "
                     + Stream.of(Shim.values())
-                            .flatMap(shim -> shim.roles().stream())
+                            .flatMap(shim -> shim.entryPoints().stream())
                             .collect(Collectors.joining(", ")));
         }
         groups.values().iterator().next().addAll(helpers);

@@ -48,16 +48,16 @@ class StoreInC extends Mte {
 
     StoreInC(SourceCompiler compiler) {
         this.compiler = compiler;
-        Map<String, String> functions = compiler.functions();
+        Map<String, String> functions = compiler.functionSignatures();
         this.savesFolios = functions.containsKey("arch_prepare_to_swap")
                 || EntryPoints.takesFolio(functions, "arch_prepare_to_swap", "mte_save_tags");
         this.restoresFolios = EntryPoints.takesFolio(functions, "arch_swap_restore", "mte_restore_tags");
     }
 
     /** Whether the C code defines a tag store, rather than only functions for resident pages. */
-    static boolean isIn(SourceCompiler compiler) {
-        return compiler.functions().containsKey("mte_save_tags")
-                || compiler.functions().keySet().stream().anyMatch(Shim::isSwapHook);
+    static boolean isDefinedBy(SourceCompiler compiler) {
+        return compiler.functionSignatures().containsKey("mte_save_tags")
+                || compiler.functionSignatures().keySet().stream().anyMatch(Shim::isSwapHook);
     }
 
     /** The bridge to the C functions. Use {@link #callsThatModify} instead for a call that may change saved tags. */
@@ -95,17 +95,17 @@ class StoreInC extends Mte {
 
     @Override
     public boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
-        return callsThatModify().prepare(pfn, slot, /* folioPages= */ 1, /* pageIndex= */ 0);
+        return callsThatModify().prepareToSwap(pfn, slot, /* folioPages= */ 1, /* pageIndex= */ 0);
     }
 
     @Override
     public boolean prepareToSwapFolio(@PfnNo int head, @SlotNo int slot, int pages) {
         if (savesFolios || pages == 1) {
-            return callsThatModify().prepare(head, slot, pages, /* pageIndex= */ 0);
+            return callsThatModify().prepareToSwap(head, slot, pages, /* pageIndex= */ 0);
         }
-        compiler.coverage().substituted(Substitution.SAVE_BY_PAGE);
+        compiler.coverage().recordSubstitution(Substitution.SAVE_BY_PAGE);
         for (int i = 0; i < pages; i++) {
-            if (!callsThatModify().prepare(head, slot, pages, i)) {
+            if (!callsThatModify().prepareToSwap(head, slot, pages, i)) {
                 rollBack(slot, i); // drops the tags of the pages that were saved before page i
                 return false;
             }
@@ -124,7 +124,7 @@ class StoreInC extends Mte {
             callsThatModify().restore(slot, head, pages, /* pageIndex= */ 0);
             return;
         }
-        compiler.coverage().substituted(Substitution.RESTORE_BY_PAGE);
+        compiler.coverage().recordSubstitution(Substitution.RESTORE_BY_PAGE);
         for (int i = 0; i < pages; i++) {
             callsThatModify().restore(slot, head, pages, i);
         }
@@ -208,7 +208,7 @@ class StoreInC extends Mte {
     /** A snapshot of the entire C state. */
     @Override
     public long[] save() {
-        return calls().state();
+        return calls().snapshot();
     }
 
     @Override

@@ -45,7 +45,7 @@ final class StubLimits {
     }
 
     /** Returns an exception that reports these diagnostics as a limit of pagetwin. */
-    static SourceException limit(List<String> diagnostics) {
+    static SourceException limitException(List<String> diagnostics) {
         List<String> lines = new ArrayList<>(diagnostics);
         lines.add("INCONCLUSIVE: pagetwin's stub headers lack what this code uses. If it builds in the kernel, this is "
                 + "a limit of pagetwin, not an error in your code. Nothing was tested");
@@ -59,7 +59,7 @@ final class StubLimits {
      * @param text the contents of that file
      * @param stubs the text of the stub header
      */
-    static SourceException classify(SourceException failure, String file, String text, String stubs) {
+    static SourceException markIfStubLimit(SourceException failure, String file, String text, String stubs) {
         Set<String> namesInStubs = Set.copyOf(Token.scan(stubs, /* assembly= */ false).stream()
                 .map(Token::text)
                 .toList());
@@ -76,7 +76,7 @@ final class StubLimits {
                     isStubLimit = isUndeclaredGlobal(diagnostic)
                             || (inUsersFile && usesUnknownMacro(text, lineNumber, namesInStubs));
                 }
-                return isStubLimit ? limit(List.of(diagnostic)) : failure;
+                return isStubLimit ? limitException(List.of(diagnostic)) : failure;
             }
         }
         return failure;

@@ -60,12 +60,12 @@ final class SuspectLines {
      */
     static List<String> of(SourceCompiler compiler, Design design, Bounds bounds, Compare compare, List<Op> ops) {
         SuspectLines suspects = new SuspectLines(compiler, design, bounds, compare, ops.get(ops.size() - 1));
-        compiler.trace(suspects.linesOfCurrentStep);
+        compiler.traceLinesInto(suspects.linesOfCurrentStep);
         try {
             suspects.runFailingTrace(ops);
             suspects.runRandomTests();
         } finally {
-            compiler.trace(null);
+            compiler.traceLinesInto(null);
         }
         return suspects.describe(ops.size());
     }

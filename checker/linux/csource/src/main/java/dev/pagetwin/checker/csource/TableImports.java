@@ -74,7 +74,7 @@ final class TableImports {
         // In place of mte_sync_tags: for each page, tell the arch hooks that a tagged PTE is being set. The mm and the
         // address are dummies.
         handlers.put("sync_tags", args -> {
-            coverage.substituted(Substitution.TAGS_BEFORE_SET);
+            coverage.recordSubstitution(Substitution.TAGS_BEFORE_SET);
             int firstPfn = (int) args[0];
             long count = args[1];
             for (int i = 0; i < count; i++) {
@@ -114,7 +114,7 @@ final class TableImports {
         // Records a test for a CPU feature in the coverage. The arguments are the calling function, the feature and the
         // answer. The answer is returned unchanged.
         handlers.put("feature", args -> {
-            coverage.askedForFeature(tables.stringAt(args[0]), tables.stringAt(args[1]), /* present= */ args[2] != 0);
+            coverage.recordFeatureTest(tables.stringAt(args[0]), tables.stringAt(args[1]), /* present= */ args[2] != 0);
             return args[2];
         });
         return handlers;

@@ -10,20 +10,20 @@ import run.endive.wasm.types.MemoryLimits;
 /**
  * The memory of a sandbox in which the C code works directly on the model's page tables.
  *
- * <p>Addresses below {@link #TABLES} are ordinary WebAssembly memory. Each access at or above that address is forwarded
- * to an {@link Entries}, as a read or write of a 64-bit word, in program order. For page table code these words are the
+ * <p>Addresses below {@link #FORWARDED_BASE} are ordinary WebAssembly memory. Each access at or above that address is forwarded
+ * to an {@link ForwardedWords}, as a read or write of a 64-bit word, in program order. For page table code these words are the
  * model's PTEs. For the C code that saves MTE tags, they are the {@code struct page} array instead.
  */
 @SuppressWarnings("removal") // the interface still requires its deprecated methods
 final class TableMemory implements Memory {
     /** The address at which the forwarded range starts. The C code of the shims must use the same address. */
-    static final int TABLES = 0x60000000;
+    static final int FORWARDED_BASE = 0x60000000;
 
     /** The mask that selects all 64 bits. */
     private static final long WHOLE_WORD = -1;
 
     /** The backing store of the forwarded range. */
-    interface Entries {
+    interface ForwardedWords {
         /** Reads a 64-bit word. PTEs are indexed across all address spaces. */
         long read(int index);
 
@@ -32,9 +32,9 @@ final class TableMemory implements Memory {
     }
 
     private final ByteArrayMemory ram;
-    private final Entries entries;
+    private final ForwardedWords entries;
 
-    TableMemory(MemoryLimits limits, Entries entries) {
+    TableMemory(MemoryLimits limits, ForwardedWords entries) {
         this.ram = new ByteArrayMemory(limits);
         this.entries = entries;
     }
@@ -63,7 +63,7 @@ final class TableMemory implements Memory {
     }
 
     private static int wordIndex(int address) {
-        return (address - TABLES) / Long.BYTES;
+        return (address - FORWARDED_BASE) / Long.BYTES;
     }
 
     private static int bitOffset(int address) {
@@ -72,32 +72,32 @@ final class TableMemory implements Memory {
 
     @Override
     public long readLong(int address) {
-        return address < TABLES ? ram.readLong(address) : readForwarded(address, Long.BYTES);
+        return address < FORWARDED_BASE ? ram.readLong(address) : readForwarded(address, Long.BYTES);
     }
 
     @Override
     public int readInt(int address) {
-        return address < TABLES ? ram.readInt(address) : (int) readForwarded(address, Integer.BYTES);
+        return address < FORWARDED_BASE ? ram.readInt(address) : (int) readForwarded(address, Integer.BYTES);
     }
 
     @Override
     public short readShort(int address) {
-        return address < TABLES ? ram.readShort(address) : (short) readForwarded(address, Short.BYTES);
+        return address < FORWARDED_BASE ? ram.readShort(address) : (short) readForwarded(address, Short.BYTES);
     }
 
     @Override
     public long readU16(int address) {
-        return address < TABLES ? ram.readU16(address) : readForwarded(address, Short.BYTES) & 0xffff;
+        return address < FORWARDED_BASE ? ram.readU16(address) : readForwarded(address, Short.BYTES) & 0xffff;
     }
 
     @Override
     public byte read(int address) {
-        return address < TABLES ? ram.read(address) : (byte) readForwarded(address, Byte.BYTES);
+        return address < FORWARDED_BASE ? ram.read(address) : (byte) readForwarded(address, Byte.BYTES);
     }
 
     @Override
     public void writeLong(int address, long value) {
-        if (address < TABLES) {
+        if (address < FORWARDED_BASE) {
             ram.writeLong(address, value);
         } else {
             writeForwarded(address, value, WHOLE_WORD);
@@ -106,7 +106,7 @@ final class TableMemory implements Memory {
 
     @Override
     public void writeI32(int address, int value) {
-        if (address < TABLES) {
+        if (address < FORWARDED_BASE) {
             ram.writeI32(address, value);
         } else {
             writeForwarded(address, value, 0xffffffffL);
@@ -115,7 +115,7 @@ final class TableMemory implements Memory {
 
     @Override
     public void writeShort(int address, short value) {
-        if (address < TABLES) {
+        if (address < FORWARDED_BASE) {
             ram.writeShort(address, value);
         } else {
             writeForwarded(address, value, 0xffff);
@@ -124,7 +124,7 @@ final class TableMemory implements Memory {
 
     @Override
     public void writeByte(int address, byte value) {
-        if (address < TABLES) {
+        if (address < FORWARDED_BASE) {
             ram.writeByte(address, value);
         } else {
             writeForwarded(address, value, 0xff);

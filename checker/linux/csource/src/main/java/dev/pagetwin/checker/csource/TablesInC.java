@@ -32,7 +32,7 @@ import java.util.Map;
  * <p>The superclass holds the PTEs and the TLB. An accessor whose name ends in {@code All} handles {@code count}
  * consecutive PTEs.
  */
-final class TablesInC extends ContpteTables implements TableMemory.Entries {
+final class TablesInC extends ContpteTables implements TableMemory.ForwardedWords {
     /** The PTEs per address space in the C code's array. Must match pagetwin's C wrappers around the accessors. */
     private static final int PTES_PER_MM = 1 << 16;
 
@@ -73,7 +73,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
      * flushed before its block changes size. These CPUs are included only if the C code asks for that feature.
      */
     static List<Cpu> cpus(SourceCompiler compiler) {
-        return compiler.module(defines(REAL_CONT_PTES)).calls().contains("has_bbml3") ? Cpu.ALL : Cpu.STRICTEST;
+        return compiler.module(defines(REAL_CONT_PTES)).importNames().contains("has_bbml3") ? Cpu.ALL : Cpu.STRICTEST;
     }
 
     @SuppressWarnings("nullness") // no callback runs before construction completes
@@ -85,7 +85,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
                     "the C shim supports " + MAX_MMS + " address spaces of " + PTES_PER_MM + " pages");
         }
         Map<String, WasmInstance.ImportHandler> handlers = new TableImports(this, coverage).handlers(frames, arch);
-        instance = compiler.sandbox(
+        instance = compiler.newSandbox(
                 defines(geometry.cont()), WASM_PAGES, handlers, limits -> new TableMemory(limits, this));
         get = instance.export("get");
         getLockless = instance.export("get_lockless");
@@ -162,10 +162,10 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     /** The index of the PTE that an atomic operation of {@code size} bytes accesses. */
     int indexForAtomic(long address, long size) {
-        if (address < TableMemory.TABLES || size != Long.BYTES) {
+        if (address < TableMemory.FORWARDED_BASE || size != Long.BYTES) {
             throw new Unsupported("an atomic access to something other than a whole PTE");
         }
-        return checkedIndex((int) (address - TableMemory.TABLES) / Long.BYTES);
+        return checkedIndex((int) (address - TableMemory.FORWARDED_BASE) / Long.BYTES);
     }
 
     /** Returns the index, or fails the run if the model has no PTE there. */
@@ -181,7 +181,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     /** Does the TLB flush that the accessor's caller would do in Linux. */
     private void flushAsCaller(int mm, int va, int count) {
-        coverage.substituted(Substitution.CALLERS_FLUSH);
+        coverage.recordSubstitution(Substitution.CALLERS_FLUSH);
         flushed(mm, va, count);
     }
 
@@ -204,7 +204,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         }
         // Linux's callers clear a present PTE before they replace it, so do that for the C code.
         if (PteCodec.isMapped(words()[at(mm, va)])) {
-            coverage.substituted(Substitution.CLEAR_BEFORE_SET);
+            coverage.recordSubstitution(Substitution.CLEAR_BEFORE_SET);
             getAndClear(mm, va);
         }
         setPtes.call(mm, va, pte, 1);
@@ -237,7 +237,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
      * CPU that never sets the flags by itself.
      */
     private long readThenClear(int mm, @VpnNo int va, int count) {
-        coverage.substituted(Substitution.FLAGS_BEFORE_CLEAR);
+        coverage.recordSubstitution(Substitution.FLAGS_BEFORE_CLEAR);
         // Merge the flags of all the PTEs. The first and last go through get(), which adds the flags of their whole
         // contpte block.
         long pte = get(mm, va);
@@ -258,7 +258,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     @Override
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
         // The result of the C function is ignored, and the report says so. Its last argument is "dirty".
-        coverage.substituted(Substitution.ACCESS_FLAGS_RESULT);
+        coverage.recordSubstitution(Substitution.ACCESS_FLAGS_RESULT);
         setAccessFlags.call(mm, va, pte, PteCodec.isDirty(pte) ? 1 : 0);
         flushAsCaller(mm, va, 1);
     }

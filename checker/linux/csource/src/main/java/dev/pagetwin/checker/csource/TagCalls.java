@@ -46,8 +46,8 @@ final class TagCalls {
     TagCalls(SourceCompiler compiler, ArchEnv env) {
         this.env = env;
         this.coverage = compiler.coverage();
-        this.hasCopyHighpage = compiler.functions().containsKey("copy_highpage");
-        String syncSignature = compiler.functions().get("mte_sync_tags");
+        this.hasCopyHighpage = compiler.functionSignatures().containsKey("copy_highpage");
+        String syncSignature = compiler.functionSignatures().get("mte_sync_tags");
         this.hasSyncTags = syncSignature != null;
         this.syncTagsRestoresFromSwap = syncSignature != null && Shim.hasOldPteArgument(syncSignature);
         this.hookFolio = new HookFolio(env, coverage);
@@ -90,7 +90,7 @@ final class TagCalls {
         boolean restoresFromSwap = syncTagsRestoresFromSwap && PteCodec.isSwap(oldPte);
         if (PteCodec.exposesTags(pte) && env.tagsLocked(PteCodec.pfn(pte))) {
             // The second step: an earlier call has taken PG_mte_lock and written the tags.
-            coverage.substituted(Substitution.TAGS_IN_TWO_STEPS);
+            coverage.recordSubstitution(Substitution.TAGS_IN_TWO_STEPS);
             env.setTagged(PteCodec.pfn(pte));
         } else if (PteCodec.exposesTags(pte) || (restoresFromSwap && PteCodec.isValid(pte))) {
             // The PTE lets user space read tags, or an old kernel has to restore them from swap.
@@ -105,7 +105,7 @@ final class TagCalls {
     }
 
     /** Calls {@code arch_prepare_to_swap} for one page of a folio. Returns whether the tags were saved. */
-    boolean prepare(int headPfn, @SlotNo int firstSlot, int folioPages, int pageIndex) {
+    boolean prepareToSwap(int headPfn, @SlotNo int firstSlot, int folioPages, int pageIndex) {
         hookFolio.beginSave(headPfn, firstSlot, folioPages);
         long errno = sandbox.call("prepare_to_swap", headPfn + pageIndex);
         return errno == 0;
@@ -131,11 +131,11 @@ final class TagCalls {
     }
 
     /** The current snapshot of the C state. */
-    long[] state() {
+    long[] snapshot() {
         return sandbox.snapshot();
     }
 
-    /** Restores a snapshot from {@link #state}. */
+    /** Restores a snapshot from {@link #snapshot}. */
     void load(long[] snapshot) {
         sandbox.load(snapshot);
     }
@@ -147,7 +147,7 @@ final class TagCalls {
             byte[] tags = savedTags.get(slot);
             if (tags != null) {
                 pageTags.setTagsOfFillPage(tags);
-                prepare(HookFolio.FILL_PFN, Ids.slot(slot), /* folioPages= */ 1, /* pageIndex= */ 0);
+                prepareToSwap(HookFolio.FILL_PFN, Ids.slot(slot), /* folioPages= */ 1, /* pageIndex= */ 0);
             }
         }
         hookFolio.forgetScratchPage();

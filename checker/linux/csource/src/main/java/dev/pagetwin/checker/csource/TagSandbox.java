@@ -51,13 +51,13 @@ final class TagSandbox {
         this.hookFolio = hookFolio;
         this.pageTags = pageTags;
         int heapBytes = heapBytes(env.geometry());
-        this.instance = compiler.sandbox(
+        this.instance = compiler.newSandbox(
                 defines(PageTagsForC.fullPageTagBytes(env.geometry())),
                 Heap.wasmPagesFor(heapBytes),
                 importHandlers(),
                 limits -> new TableMemory(limits, hookFolio));
         this.locks = new LocksInC(instance.memory()::readCString);
-        this.heap = Heap.in(instance, heapBytes, Heap.PointerTargets.ANYWHERE);
+        this.heap = Heap.ofSandbox(instance, heapBytes, Heap.PointerTargets.ANYWHERE);
     }
 
     /**
@@ -67,7 +67,7 @@ final class TagSandbox {
     static List<String> defines(int tagBytes) {
         List<String> defines = new ArrayList<>(List.of(
                 "-DMTE_PAGE_TAG_STORAGE=" + tagBytes,
-                "-DPT_MEM_MAP=" + TableMemory.TABLES + "ul",
+                "-DPT_MEM_MAP=" + TableMemory.FORWARDED_BASE + "ul",
                 "-DPT_PAGE_WORDS=" + HookFolio.PAGE_WORDS,
                 "-DPT_SWAP_WORD=" + HookFolio.SWAP_WORD));
         for (PageFlag flag : PageFlag.values()) {

@@ -25,11 +25,11 @@ final class UnlinkedNameSearch {
         this.directory = directory;
         this.sources = sources;
         IncludeDirectory includeDirectory = sources.includeDirectory();
-        for (String name : shim.sources()) {
+        for (String name : shim.supportFiles()) {
             definedNames.addAll(new CFile(CFile.textOf(includeDirectory.ownFile(name))).definedNames());
         }
         // Every identifier that occurs in the stub header counts as defined.
-        definedNames.addAll(new CFile(includeDirectory.stubHeaderText()).words());
+        definedNames.addAll(new CFile(includeDirectory.stubHeaderText()).tokens());
         for (CFile file : sources.allParsedFiles()) {
             definedNames.addAll(file.definedNames());
             declaredNames.addAll(file.declaredNames());
@@ -45,17 +45,17 @@ final class UnlinkedNameSearch {
      * @param arguments clang's arguments, to which this method may add
      */
     void searchFile(Path file, String text, Path instrumented, List<String> arguments) throws IOException {
-        List<String> diagnostics = clang.diagnose(instrumented, arguments, directory);
+        List<String> diagnostics = clang.diagnostics(instrumented, arguments, directory);
         Set<String> types = missing.addTypes(diagnostics, text);
         if (!types.isEmpty()) {
             // clang skips a declaration whose type is unknown. It then misses the names in the initialiser, and
             // reports the variable as undeclared. So define each unknown type as int, and ask clang again.
             types.forEach(type -> arguments.add("-D" + type + "=int"));
-            diagnostics = clang.diagnose(instrumented, arguments, directory);
+            diagnostics = clang.diagnostics(instrumented, arguments, directory);
         }
         missing.addDiagnostics(diagnostics, file.toString(), definedNames);
         // A name that the code uses, and that is declared but defined nowhere, would fail at link time.
-        for (String word : new CFile(text).wordsOfCode()) {
+        for (String word : new CFile(text).tokensOfFunctionBodies()) {
             if (declaredNames.contains(word) && !definedNames.contains(word)) {
                 missing.add(word, sources.locationOf(word), "uses");
             }

@@ -58,7 +58,7 @@ final class UserSources {
             }
         }
         includeDirectory.addShim(shim);
-        for (String header : shim.headers()) {
+        for (String header : shim.treeHeaders()) {
             Path from = trees.stream()
                     .map(tree -> tree.resolve(header))
                     .filter(Files::isReadable)
@@ -110,21 +110,21 @@ final class UserSources {
     }
 
     /** Maps the names of all defined functions to their signatures. */
-    Map<String, String> functions() {
+    Map<String, String> functionSignatures() {
         Map<String, String> functions = new HashMap<>();
-        parsedFiles.values().forEach(file -> functions.putAll(file.functions()));
+        parsedFiles.values().forEach(file -> functions.putAll(file.functionSignatures()));
         return functions;
     }
 
     /** The functions of a file that the export wrappers, the headers or the other files may call. */
     Set<String> calledFromOutside(Path file) {
-        Set<String> namesUsedOutside = new HashSet<>(shim.roles());
-        headers.forEach(header -> namesUsedOutside.addAll(header.wordsOfCode()));
+        Set<String> namesUsedOutside = new HashSet<>(shim.entryPoints());
+        headers.forEach(header -> namesUsedOutside.addAll(header.tokensOfFunctionBodies()));
         cFiles.stream()
                 .filter(other -> !other.equals(file))
-                .forEach(other -> namesUsedOutside.addAll(parsed(other).wordsOfCode()));
-        Map<String, String> allFunctions = functions();
-        Set<String> called = new HashSet<>(parsed(file).functions().keySet());
+                .forEach(other -> namesUsedOutside.addAll(parsed(other).tokensOfFunctionBodies()));
+        Map<String, String> allFunctions = functionSignatures();
+        Set<String> called = new HashSet<>(parsed(file).functionSignatures().keySet());
         called.removeIf(name -> !namesUsedOutside.contains(name) && !EntryPoints.isCalled(name, allFunctions));
         return called;
     }
@@ -132,17 +132,17 @@ final class UserSources {
     /** Returns a problem for each entry point whose parameters pagetwin cannot supply. The caller may add more. */
     MissingNames problemsWithSignatures() {
         MissingNames missing = new MissingNames();
-        EntryPoints.unknownSignatures(functions())
-                .forEach((name, problem) -> missing.addOther(locationOf(name) + problem));
+        EntryPoints.describeUnknownSignatures(functionSignatures())
+                .forEach((name, problem) -> missing.addUnfixableProblem(locationOf(name) + problem));
         return missing;
     }
 
     /** Where the C files first mention a name, such as {@code mteswap.c:57: }. Empty if no C file mentions it. */
     String locationOf(String name) {
         return cFiles.stream()
-                .filter(file -> parsed(file).lineOf(name) > 0)
+                .filter(file -> parsed(file).firstLineMentioning(name) > 0)
                 .findFirst()
-                .map(file -> file + ":" + parsed(file).lineOf(name) + ": ")
+                .map(file -> file + ":" + parsed(file).firstLineMentioning(name) + ": ")
                 .orElse("");
     }
 

@@ -165,7 +165,7 @@ class HooksInCTest {
         assertThatThrownBy(() ->
                         compile(STORE + "extern int new_count;\n\n" + signature + "\n{\n\tnew_call(new_count);\n}\n"))
                 .isInstanceOfSatisfying(
-                        SourceException.class, e -> assertThat(e.isLimit()).isTrue())
+                        SourceException.class, e -> assertThat(e.isStubLimit()).isTrue())
                 .hasMessageContainingAll("but pagetwin can only call it with", "missing: new_count, new_call.");
     }
 
@@ -191,7 +191,7 @@ class HooksInCTest {
                 }
                 """.formatted(statement);
         assertThatThrownBy(() -> compile(text)).isInstanceOfSatisfying(SourceException.class, e -> {
-            assertThat(e.isLimit()).isTrue();
+            assertThat(e.isStubLimit()).isTrue();
             assertThat(e.lines())
                     .filteredOn(line -> line.startsWith("missing: "))
                     .singleElement()

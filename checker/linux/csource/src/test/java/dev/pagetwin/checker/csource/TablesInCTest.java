@@ -87,7 +87,7 @@ class TablesInCTest {
     Path tree;
 
     private SourceDesign compile(Map<String, String> patch, Path... includes) throws Exception {
-        for (String header : Shim.TABLES.headers()) {
+        for (String header : Shim.TABLES.treeHeaders()) {
             Files.createDirectories(tree.resolve(header).getParent());
             Files.writeString(tree.resolve(header), "");
         }

@@ -132,15 +132,15 @@ final class CheckCommand extends TargetCommand {
     /** @throws BadInput if the options conflict, the target cannot be loaded, or an output directory is not writable */
     @Override
     public Integer call() {
-        target.choose(this, "--features", "--preset");
-        return target.wholeKernel() ? checkKernel() : checkSource();
+        target.chooseTarget(this, "--features", "--preset");
+        return target.bootsKernel() ? checkKernel() : checkSource();
     }
 
     private int checkSource() {
         reject("unless a kernel is booted", "--run", "--resume", "--strategy", "--fail-fast");
         reject("with --source, whose files are only here", "--engine", "--master", "--conf");
         return reports.run(this, budgetOptions.budget(), seed == null ? 0 : seed, threads, out, context -> {
-            SourceDesign design = target.sources().design();
+            SourceDesign design = target.sources().compileDesign();
             RandomCheck.Settings settings =
                     new RandomCheck.Settings(presets.names(), counterexamples, verbose, /* remote= */ null);
             return new SourceVerdict(design, comparison.of(design), context).check(settings);
@@ -148,7 +148,7 @@ final class CheckCommand extends TargetCommand {
     }
 
     private int checkKernel() {
-        UserTests userTests = target.tests(tests, /* exhaustive= */ false);
+        UserTests userTests = target.readTests(tests, /* exhaustive= */ false);
         if (resume != null) {
             // Reject an unwritable directory before a kernel is built.
             Output.checkWritable(resume);
@@ -158,7 +158,7 @@ final class CheckCommand extends TargetCommand {
                 KernelSearchChoice search =
                         new KernelSearchChoice(regressions(), chosenStrategies(), failFast, verbose, resume, cluster);
                 return target.openKernel(this, context, search)
-                        .check(target.compile(userTests, this, context), context);
+                        .check(target.compilePrograms(userTests, this, context), context);
             }
         });
     }

@@ -104,8 +104,8 @@ final class ExploreCommand extends TargetCommand {
     /** @throws BadInput if the options conflict, the target cannot be loaded, or an output is not writable */
     @Override
     public Integer call() {
-        target.choose(this, "--features", "--preset", "--symmetry", "--max-states", "--table");
-        return target.wholeKernel() ? exploreKernel() : exploreSource();
+        target.chooseTarget(this, "--features", "--preset", "--symmetry", "--max-states", "--table");
+        return target.bootsKernel() ? exploreKernel() : exploreSource();
     }
 
     private int exploreSource() {
@@ -124,7 +124,7 @@ final class ExploreCommand extends TargetCommand {
     }
 
     private RunResult compileAndExplore(int workers, int maxSteps, RunContext context) {
-        SourceDesign design = target.sources().design();
+        SourceDesign design = target.sources().compileDesign();
         ExhaustiveCheck check =
                 search.check(design, comparison.of(design), /* bug= */ null, /* specOnly= */ false, maxSteps);
         SourceVerdict verdict = new SourceVerdict(design, comparison.of(design), context);

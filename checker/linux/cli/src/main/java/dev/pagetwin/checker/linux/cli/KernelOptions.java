@@ -63,7 +63,7 @@ final class KernelOptions {
      * @throws Unsupported if setup is interrupted
      */
     Setup.Prepared prepare(KernelCache cache, Command command, Progress progress) {
-        if (!given()) {
+        if (!isKernelGiven()) {
             throw new BadInput("--kernel is required: an image or a version");
         }
         if (modules != null && isStock()) {
@@ -94,7 +94,7 @@ final class KernelOptions {
         return host.mirror();
     }
 
-    String append() {
+    String kernelParameters() {
         return append;
     }
 
@@ -116,7 +116,7 @@ final class KernelOptions {
      *
      * @throws BadInput if a kernel is named twice, or {@code --modules} could belong to several kernels
      */
-    Map<String, KernelOptions> byKernel() {
+    Map<String, KernelOptions> splitByKernel() {
         if (kernel.size() < 2 || kernel.stream().allMatch(name -> name.endsWith(".deb"))) {
             return Map.of(String.join(" ", kernel), this);
         }
@@ -140,7 +140,7 @@ final class KernelOptions {
 
     /** Whether a version was given, and not a path. */
     boolean isStock() {
-        return given() && !arePathsOfBuiltKernel(kernel);
+        return isKernelGiven() && !arePathsOfBuiltKernel(kernel);
     }
 
     private static boolean arePathsOfBuiltKernel(List<String> values) {
@@ -175,7 +175,7 @@ final class KernelOptions {
     }
 
     /** Whether {@code --kernel} was given. */
-    boolean given() {
+    boolean isKernelGiven() {
         return !kernel.isEmpty();
     }
 }

@@ -41,13 +41,13 @@ final class KernelTestRunner implements TestRunner {
     public int run(List<Path> files) {
         // With --watch, do not reject an option that has no effect on these files. It may be meant for another test.
         UserTests tests = isWatching
-                ? target.tests(files, /* exhaustive= */ false).withExhaustive(settings.exhaustive)
+                ? target.readTests(files, /* exhaustive= */ false).withExhaustive(settings.exhaustive)
                 : readAndValidate(files);
-        return reporter.report(context -> kernel.forRun(context).run(target.compile(tests, command, context), context));
+        return reporter.report(context -> kernel.forRun(context).run(target.compilePrograms(tests, command, context), context));
     }
 
     private UserTests readAndValidate(List<Path> files) {
-        UserTests read = target.tests(files, settings.exhaustive);
+        UserTests read = target.readTests(files, settings.exhaustive);
         if (read.litmus().isEmpty()) {
             command.reject("without a litmus test", "--design", "--source", "--include");
         }
@@ -81,7 +81,7 @@ final class KernelTestRunner implements TestRunner {
         } else if (!columns.areNamed(target.sources())) {
             command.reject("with --kernel", "--classpath", "--strict");
         }
-        target.validate(command);
+        target.rejectIgnoredOptions(command);
         target.acceptAnyCoverage(command);
     }
 

@@ -115,7 +115,7 @@ final class LinuxOptions {
                 config,
                 debugOptions,
                 !noLockdep,
-                kernel.append(),
+                kernel.kernelParameters(),
                 kernel.settings(),
                 replayOptions.strip(),
                 failUnder,

@@ -63,16 +63,16 @@ final class ListCommand extends Command {
         if (!list.equals("calls") && !word.isEmpty()) {
             throw new BadInput(word + ": has no effect with list " + list);
         }
-        if (!list.equals("states") || !kernel.given()) {
+        if (!list.equals("states") || !kernel.isKernelGiven()) {
             reject("without list states --kernel", "--kernel", "--modules", "--append", "--set");
             reject("without list states --kernel", "--mirror", "--allow-expired", "--no-sandbox");
         }
-        if (!list.equals("kernels") && !kernel.given() && !list.equals("builds")) {
+        if (!list.equals("kernels") && !kernel.isKernelGiven() && !list.equals("builds")) {
             reject("with list " + list, "--cache");
         }
         Catalog catalog = switch (list) {
             case "calls" -> CallList.calls(word);
-            case "states" -> kernel.given() ? observedStates() : StateList.constraints();
+            case "states" -> kernel.isKernelGiven() ? observedStates() : StateList.constraints();
             case "invariants" -> LinuxLists.invariants();
             case "promises" -> LinuxLists.promises();
             case "kernels" -> LinuxLists.kernels(cache.cache());

@@ -11,7 +11,7 @@ record ModelTestRunner(TargetOptions target, ColumnOptions columns, Reporter rep
     /** @throws BadInput if a program is among the tests */
     @Override
     public int run(List<Path> files) {
-        UserTests tests = target.tests(files, /* exhaustive= */ false);
+        UserTests tests = target.readTests(files, /* exhaustive= */ false);
         if (!tests.programs().isEmpty()) {
             throw new BadInput("run: a program needs --kernel, or --tree without --source");
         }

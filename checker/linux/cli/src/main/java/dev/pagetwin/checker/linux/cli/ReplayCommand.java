@@ -78,18 +78,18 @@ final class ReplayCommand extends TargetCommand {
      */
     @Override
     public Integer call() {
-        target.choose(this);
+        target.chooseTarget(this);
         target.acceptAnyCoverage(this);
         List<Path> inputs = CexFiles.files(files);
         hasOneFile = inputs.size() == 1;
-        if (target.wholeKernel()) {
+        if (target.bootsKernel()) {
             reject("on a kernel, where every file is listed", "--verbose");
             reject("without --source", "--out");
             rejectStepFiles(inputs);
         }
         // Check a single counterexample now, before a kernel is built or C files are compiled for it.
-        if (hasOneFile && (target.wholeKernel() || !StepFileRunner.accepts(inputs.get(0)))) {
-            target.checkInput(inputs.get(0));
+        if (hasOneFile && (target.bootsKernel() || !StepFileRunner.accepts(inputs.get(0)))) {
+            target.validateCounterexample(inputs.get(0));
         }
         DebugRequest debug = debugRequest(inputs.size());
         return reports.run(
@@ -99,11 +99,11 @@ final class ReplayCommand extends TargetCommand {
                 /* threads= */ null,
                 out,
                 context -> {
-                    if (target.wholeKernel()) {
+                    if (target.bootsKernel()) {
                         return target.openKernel(this, context, KernelSearchChoice.NONE)
                                 .replay(inputs, debug, context);
                     }
-                    SourceDesign design = target.sources().design();
+                    SourceDesign design = target.sources().compileDesign();
                     return new SourceVerdict(design, comparison.of(design), context).replay(inputs);
                 });
     }
@@ -118,7 +118,7 @@ final class ReplayCommand extends TargetCommand {
 
     /** Validates {@code --gdb} and its options for this number of input files, and returns the request. */
     private DebugRequest debugRequest(int inputs) {
-        if (!target.wholeKernel()) {
+        if (!target.bootsKernel()) {
             reject("unless a kernel is booted", "--gdb");
         }
         if (!gdb) {
@@ -141,6 +141,6 @@ final class ReplayCommand extends TargetCommand {
     @Override
     protected boolean listsEveryTest() {
         // --quiet turns the listing on, because a quiet listing shows just the failures.
-        return hasOneFile || verbose || target.wholeKernel() || root().quiet();
+        return hasOneFile || verbose || target.bootsKernel() || root().quiet();
     }
 }

@@ -47,7 +47,7 @@ final class Rerun {
         StringBuilder line = new StringBuilder(given.commandSpec().qualifiedName());
         for (String name : OPTIONS) {
             if (given.hasMatchedOption(name)) {
-                line.append(words(name, given.matchedOption(name)));
+                line.append(optionAsTyped(name, given.matchedOption(name)));
             }
         }
         if (!given.hasMatchedOption("--kernel")) {
@@ -57,7 +57,7 @@ final class Rerun {
         return List.of(line.toString(), "with " + Pagetwin.Version.name());
     }
 
-    private static String words(String name, OptionSpec option) {
+    private static String optionAsTyped(String name, OptionSpec option) {
         if (option.typeInfo().isBoolean()) {
             return " " + name;
         }

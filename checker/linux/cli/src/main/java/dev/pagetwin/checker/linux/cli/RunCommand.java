@@ -89,17 +89,17 @@ final class RunCommand extends TargetCommand {
                 return runner.run(files);
             }
             runner.prepareToWatch();
-            return new Watch(this, runner::run, runner::close).follow(target.watched(files));
+            return new Watch(this, runner::run, runner::close).follow(target.inputsToWatch(files));
         }
     }
 
     private TestRunner runner() {
         TestRunner.Reporter reporter = work -> reports.run(this, Budget.DEFAULT, /* seed= */ 0, threads, out, work);
-        if (target.wholeKernel()) {
+        if (target.bootsKernel()) {
             return new KernelTestRunner(
                     this, target, columns, new KernelTestRunner.Settings(exhaustive, threads, out), reporter);
         }
-        target.validate(this);
+        target.rejectIgnoredOptions(this);
         reject("without a kernel", "--exhaustive", "--threads");
         return new ModelTestRunner(target, columns, reporter);
     }

@@ -30,16 +30,16 @@ final class ShrinkCommand extends TargetCommand {
      */
     @Override
     public Integer call() {
-        target.choose(this, "--exhaustive");
+        target.chooseTarget(this, "--exhaustive");
         reject("with shrink", "--lcov", "--fail-under", "--no-functional-change");
         Path input = shrinking.input(this);
-        target.checkInput(input);
+        target.validateCounterexample(input);
         return shrinking.run(this, input, this::open);
     }
 
     private Target open(RunContext context) {
-        return target.wholeKernel()
+        return target.bootsKernel()
                 ? target.openKernel(this, context, KernelSearchChoice.NONE)
-                : shrinking.onDesign(target.sources().design());
+                : shrinking.onDesign(target.sources().compileDesign());
     }
 }

@@ -58,7 +58,7 @@ final class SourceOptions {
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
 
-    /** The result of {@link #design}, once it has been compiled. */
+    /** The result of {@link #compileDesign}, once it has been compiled. */
     private @Nullable SourceDesign compiled;
 
     /** Whether {@code --source} is given. */
@@ -93,7 +93,7 @@ final class SourceOptions {
             throw new BadInput("--source with " + javaDesigns.option() + ": expected one of them");
         }
         if (hasFiles()) {
-            return design();
+            return compileDesign();
         }
         if (!includes.isEmpty()) {
             throw new BadInput("--include: needs --source");
@@ -113,7 +113,7 @@ final class SourceOptions {
      * @throws BadInput if they do not compile
      * @throws Unsupported if they need something that the stubs lack
      */
-    SourceDesign design() {
+    SourceDesign compileDesign() {
         try {
             SourceDesign loaded = compiled;
             if (loaded == null) {
@@ -124,7 +124,7 @@ final class SourceOptions {
             }
             return loaded;
         } catch (SourceException e) {
-            throw e.isLimit() ? new Unsupported(e.lines()) : new BadInput(e.lines());
+            throw e.isStubLimit() ? new Unsupported(e.lines()) : new BadInput(e.lines());
         }
     }
 

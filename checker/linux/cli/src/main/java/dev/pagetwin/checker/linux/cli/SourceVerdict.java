@@ -70,7 +70,7 @@ final class SourceVerdict {
     /** Whether the base has this failure too, or the {@code --baseline} file accepts it. The answer is recorded. */
     private boolean isInheritedOrAccepted(SourceDesign tested, RandomSearch.Found found) {
         InheritedFailures inherited = tested.inheritedFailures();
-        if (inherited != null && inherited.setsAside(found.preset().bounds(), compare, found.ops(), found.divergence())) {
+        if (inherited != null && inherited.recordIfInherited(found.preset().bounds(), compare, found.ops(), found.divergence())) {
             return true;
         }
         String signature = report.prefixed(Failures.signature(found.divergence()));
@@ -165,9 +165,9 @@ final class SourceVerdict {
             Function<SourceDesign, RunResult> command, InheritedFailures firstRun, Set<String> inheritedNames) {
         // If the patched code failed in a test in which the base fails at an earlier step, we cannot tell whether the
         // patch is to blame.
-        List<TestResult> undecided = firstRun.undecided().isEmpty()
+        List<TestResult> undecided = firstRun.describeUndecidedFailures().isEmpty()
                 ? List.of()
-                : List.of(inconclusiveResult("leaks", firstRun.undecided()));
+                : List.of(inconclusiveResult("leaks", firstRun.describeUndecidedFailures()));
         SourceDesign withoutLeakChecks = design.ignoringLeaks();
         RunResult result = command.apply(withoutLeakChecks);
         if (!result.hasFailed()) {

@@ -60,32 +60,32 @@ final class TargetOptions {
      * @param onlyForSource the command's own options that need {@code --source}
      * @throws BadInput if there is no target, and the current directory is no kernel tree
      */
-    void choose(Command command, String... onlyForSource) {
-        if (!wholeKernel() && !sources.hasFiles()) {
+    void chooseTarget(Command command, String... onlyForSource) {
+        if (!bootsKernel() && !sources.hasFiles()) {
             if (!Files.isRegularFile(Path.of("Kconfig"))) {
                 throw new BadInput(command.name() + ": the current directory is not the top of a Linux source tree; "
                         + "go there, or give --tree, --kernel or --source");
             }
             sources.useTree(Path.of("."));
         }
-        if (kernel.given()) {
+        if (kernel.isKernelGiven()) {
             command.reject("with --kernel", "--source", "--tree", "--patch");
         }
-        if (wholeKernel()) {
+        if (bootsKernel()) {
             command.reject("without --source", "--strict", "--include");
             command.reject("without --source", onlyForSource);
         }
-        validate(command);
+        rejectIgnoredOptions(command);
     }
 
     /** Rejects each option that the chosen target would ignore. */
-    void validate(Command command) {
-        if (!kernel.given()) {
+    void rejectIgnoredOptions(Command command) {
+        if (!kernel.isKernelGiven()) {
             command.reject("without --kernel", "--modules");
         } else if (!sources.hasFiles()) {
             command.reject("with --kernel", "--tree", "--patch");
         }
-        if (!wholeKernel()) {
+        if (!bootsKernel()) {
             command.reject(
                     "unless a kernel is booted",
                     "--cache",
@@ -124,7 +124,7 @@ final class TargetOptions {
      * model), it returns a comparison. The comparison prints a table of outcomes, with one column per kernel or design.
      */
     OpenKernel openForTests(Command command, RunContext context, List<LitmusDesigns.Judged> designs) {
-        Map<String, KernelOptions> optionsByKernel = kernel.byKernel();
+        Map<String, KernelOptions> optionsByKernel = kernel.splitByKernel();
         if (optionsByKernel.size() == 1 && designs.isEmpty()) {
             return openKernel(command, context, KernelSearchChoice.NONE).open();
         }
@@ -169,7 +169,7 @@ final class TargetOptions {
     }
 
     /** Reads the user's tests, before a kernel is fetched, built or booted. */
-    UserTests tests(List<Path> files, boolean exhaustive) {
+    UserTests readTests(List<Path> files, boolean exhaustive) {
         if (files.contains(Path.of("-")) && Path.of("-").equals(sources.patch())) {
             throw new BadInput("--patch: cannot read standard input, which holds the test");
         }
@@ -185,7 +185,7 @@ final class TargetOptions {
     }
 
     /** The inputs of {@code --watch}: these tests, and the files that the kernel is made from. */
-    Watch.Inputs watched(List<Path> tests) {
+    Watch.Inputs inputsToWatch(List<Path> tests) {
         List<Path> kernelFiles = new ArrayList<>(kernel.paths());
         Path patch = sources.patch();
         if (patch != null) {
@@ -202,8 +202,8 @@ final class TargetOptions {
      * Compiles those of the user's tests that are C programs, if the target is {@code --kernel}. With {@code --tree}
      * they are compiled later, once the patch series has been read.
      */
-    UserTests compile(UserTests tests, Command command, RunContext context) {
-        if (!kernel.given()) {
+    UserTests compilePrograms(UserTests tests, Command command, RunContext context) {
+        if (!kernel.isKernelGiven()) {
             return tests;
         }
         Setup setup = kernel.setup(cache.cache(), command, context.progress());
@@ -230,19 +230,19 @@ final class TargetOptions {
     }
 
     /** Whether the target is booted under QEMU, as opposed to C files on the model. */
-    boolean wholeKernel() {
-        return kernel.given() || sources.treeToBuild() != null;
+    boolean bootsKernel() {
+        return kernel.isKernelGiven() || sources.treeToBuild() != null;
     }
 
     /** Rejects a missing or malformed counterexample before a kernel is fetched, built or booted. */
-    void checkInput(Path file) {
+    void validateCounterexample(Path file) {
         // Standard input and pipes can be read only once, so they cannot be checked ahead.
         boolean isStream = file.toString().equals("-") || (Files.exists(file) && !Files.isRegularFile(file));
         if (isStream) {
             return;
         }
         // read() throws if the file is missing or malformed.
-        if (KernelInputs.read(file) instanceof KernelInput.Calls && !wholeKernel()) {
+        if (KernelInputs.read(file) instanceof KernelInput.Calls && !bootsKernel()) {
             throw new BadInput(file + ": a program of system calls needs --kernel or --tree");
         }
     }

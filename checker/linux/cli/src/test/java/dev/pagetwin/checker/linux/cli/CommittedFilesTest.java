@@ -84,7 +84,7 @@ class CommittedFilesTest {
             Path directory = LinuxCounterexamples.directory().resolve("litmus").resolve(review.name());
 
             assertThat(new TargetOptions()
-                            .tests(List.of(directory), /* exhaustive= */ false)
+                            .readTests(List.of(directory), /* exhaustive= */ false)
                             .litmus())
                     .allSatisfy(
                             test -> assertThat(test.claims()).as(test.name()).isNotEmpty())

@@ -15,11 +15,11 @@ import java.util.List;
  * <p>A block begins at the start of the function, after a branch or a label, or after the end of a branch. A
  * {@link Unit} is one piece of parsed source, such as a statement, the header of an {@code if}, or a closing brace.
  *
- * @param before the unit that precedes the block in the text
+ * @param precedingUnit the unit that precedes the block in the text
  * @param guard the tokens of the branch or label that leads to the block; empty if there is none
- * @param isBody whether the block is the one statement of a branch without braces
+ * @param isBracelessBody whether the block is the one statement of a branch without braces
  */
-record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> units) {
+record BasicBlock(Unit precedingUnit, List<String> guard, boolean isBracelessBody, List<Unit> units) {
     /** Splits a function into blocks. The first block is its entry, which may be empty. */
     static List<BasicBlock> of(SourceFunction function) {
         List<Unit> body = function.body();
@@ -81,15 +81,15 @@ record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> un
         return unit.is(Kind.STATEMENT) && !unit.structural() && !unit.doesNothing();
     }
 
-    /** The text to insert after {@link #before}, so that the block begins with a call. */
-    String prefix(String call) {
+    /** The text to insert after {@link #precedingUnit}, so that the block begins with a call. */
+    String textToInsert(String call) {
         // A body without braces must stay one statement. "if (call, 0) ; else BODY" is a single statement. It always
         // runs BODY, and it cannot capture the else of an outer branch.
-        return isBody ? " if (" + call + ", 0) ; else " : " " + call + ";";
+        return isBracelessBody ? " if (" + call + ", 0) ; else " : " " + call + ";";
     }
 
     /** The tokens of the guard and of the statements, by which blocks are compared before and after a patch. */
-    List<String> words() {
+    List<String> tokens() {
         List<String> words = new ArrayList<>(guard);
         units.forEach(unit -> words.addAll(unit.words()));
         return words;
@@ -114,7 +114,7 @@ record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> un
     }
 
     /** The lines of a block that is not empty, such as {@code 57} or {@code 57-59}. */
-    String lines() {
+    String lineRange() {
         int first = units.get(0).first();
         int last = units.get(units.size() - 1).last();
         return first == last ? String.valueOf(first) : first + "-" + last;

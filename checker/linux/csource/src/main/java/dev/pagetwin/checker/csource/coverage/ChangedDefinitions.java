@@ -40,7 +40,7 @@ public final class ChangedDefinitions {
                 }
                 boolean existedBefore = oldUnits.remove(unit.words());
                 if (!existedBefore && !isType(unit) && !isGuard) {
-                    changed.add(new Definition(change.copy(), unit));
+                    changed.add(new Definition(change.patchedCopy(), unit));
                 }
             }
         }
@@ -77,12 +77,12 @@ public final class ChangedDefinitions {
     }
 
     /** Learns the definitions of a file that is compiled, since they may use a changed definition. */
-    void learn(SourceFile file) {
+    void addDefinitionsOf(SourceFile file) {
         file.units().stream().filter(unit -> unit.is(Unit.Kind.DEFINITION)).forEach(allDefinitions::add);
     }
 
     /** Takes the output of the preprocessor, with its {@code #define} lines. */
-    public void preprocessed(String text) {
+    public void addActiveMacros(String text) {
         text.lines().filter(line -> line.startsWith("#define")).forEach(line -> activeMacros.add(withoutSpaces(line)));
     }
 
@@ -109,7 +109,7 @@ public final class ChangedDefinitions {
     }
 
     /** The changed definitions of these files that no code has used, such as {@code PTE_MASK (pgtable.h:40)}. */
-    List<String> unused(Set<Path> files, Set<String> tokensThatRan) {
+    List<String> describeUnused(Set<Path> files, Set<String> tokensThatRan) {
         List<String> labels = new ArrayList<>();
         for (Definition definition : changed) {
             Unit unit = definition.unit();

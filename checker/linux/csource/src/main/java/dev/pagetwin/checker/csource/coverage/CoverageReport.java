@@ -96,7 +96,7 @@ public final class CoverageReport {
         Stream<ProbedFunction> neverBatched = functionsWithoutBatch().filter(ProbedFunction::changesUseOfCount);
         Stream<String> notCompiled =
                 changes.stream().filter(change -> !isCompiled(change)).map(PatchedSources.Change::name);
-        Stream<String> invisible = changes.stream().filter(this::isCompiled).flatMap(InvisibleChanges::in);
+        Stream<String> invisible = changes.stream().filter(this::isCompiled).flatMap(InvisibleChanges::describe);
 
         List<String> reasons = new ArrayList<>();
         addListing(reasons, "changed by the patch but never called: ", neverCalled.map(ProbedFunction::label));
@@ -109,7 +109,7 @@ public final class CoverageReport {
     }
 
     private boolean isCompiled(PatchedSources.Change change) {
-        return probes.files().contains(change.copy());
+        return probes.files().contains(change.patchedCopy());
     }
 
     /** The changed macros, constants and variables that are mentioned by no code that ran. */
@@ -119,7 +119,7 @@ public final class CoverageReport {
         reportedFunctions()
                 .filter(this::wasCalled)
                 .forEach(probed -> used.addAll(probed.function().signature().words()));
-        return definitions.unused(probes.files(), used).stream();
+        return definitions.describeUnused(probes.files(), used).stream();
     }
 
     /** The functions that reports may mention. */
@@ -154,7 +154,7 @@ public final class CoverageReport {
                 boolean ran = probesHit.contains(probed.probeOfBlock(block));
                 if (!ran && (!onlyChanged || probed.changedBlocks().get(block))) {
                     places.add(probed.file().getFileName() + ":"
-                            + probed.blocks().get(block).lines());
+                            + probed.blocks().get(block).lineRange());
                 }
             }
         }
@@ -163,7 +163,7 @@ public final class CoverageReport {
 
     /** The calls that ran but have no effect in the model, such as barriers and cache flushes. */
     private Stream<String> inertCalls() {
-        return InertCalls.among(tokensThatRan()).stream().distinct().sorted();
+        return InertCalls.findAmong(tokensThatRan()).stream().distinct().sorted();
     }
 
     /**
@@ -175,7 +175,7 @@ public final class CoverageReport {
         for (ProbedFunction probed : probes.functions().toList()) {
             for (int i = 0; i < probed.blocks().size(); i++) {
                 if (probesHit.contains(probed.probeOfBlock(i))) {
-                    words.addAll(probed.blocks().get(i).words());
+                    words.addAll(probed.blocks().get(i).tokens());
                 }
             }
             if (wasCalled(probed)) {

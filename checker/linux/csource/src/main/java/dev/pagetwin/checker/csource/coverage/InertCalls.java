@@ -58,7 +58,7 @@ final class InertCalls {
     private InertCalls() {}
 
     /** The inert calls and weaker flushes among the words of some code. */
-    static List<String> among(List<String> words) {
+    static List<String> findAmong(List<String> words) {
         List<String> names = findNames(INERT, words);
         names.addAll(findNames(WEAKER_FLUSH, words));
         return names;

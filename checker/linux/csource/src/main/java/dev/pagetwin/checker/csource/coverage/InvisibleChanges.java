@@ -25,7 +25,7 @@ final class InvisibleChanges {
     private InvisibleChanges() {}
 
     /** Names each such change to a file, as in {@code dsb (contpte.c)}. */
-    static Stream<String> in(PatchedSources.Change change) {
+    static Stream<String> describe(PatchedSources.Change change) {
         SourceFile before = change.before();
         SourceFile after = change.after();
         List<String> names = new ArrayList<>(InertCalls.weakenedBy(before, after));
@@ -36,7 +36,7 @@ final class InvisibleChanges {
             }
         }
         names.addAll(without(narrowingCastsOf(after), narrowingCastsOf(before)));
-        return names.stream().distinct().map(name -> name + " (" + change.copy().getFileName() + ")");
+        return names.stream().distinct().map(name -> name + " (" + change.patchedCopy().getFileName() + ")");
     }
 
     /** Subtracts one list from another. Each element of {@code removed} cancels one equal element. */

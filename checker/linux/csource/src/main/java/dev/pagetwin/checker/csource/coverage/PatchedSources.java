@@ -43,14 +43,14 @@ public final class PatchedSources {
      * A source file whose code the patch changes.
      *
      * @param name its path within the tree
-     * @param copy its patched copy
-     * @param functions the functions that are new or changed, or that use a changed macro
+     * @param patchedCopy its patched copy
+     * @param changedFunctions the functions that are new or changed, or that use a changed macro
      * @param oldBlocks the tokens of each basic block before the patch
      */
     public record Change(
             String name,
-            Path copy,
-            List<SourceFunction> functions,
+            Path patchedCopy,
+            List<SourceFunction> changedFunctions,
             List<List<String>> oldBlocks,
             SourceFile before,
             SourceFile after) {}
@@ -85,7 +85,7 @@ public final class PatchedSources {
     private static List<List<String>> blocksOf(SourceFile file) {
         return file.functions().stream()
                 .flatMap(function -> BasicBlock.of(function).stream())
-                .map(BasicBlock::words)
+                .map(BasicBlock::tokens)
                 .toList();
     }
 
@@ -94,7 +94,7 @@ public final class PatchedSources {
     }
 
     /** The patched copy of a file, or the file itself if unchanged. */
-    public Path applied(Path file) {
+    public Path patchedCopyOrOriginal(Path file) {
         Path absolute = file.toAbsolutePath().normalize();
         Path copy = copies.resolve(absolute.startsWith(tree) ? tree.relativize(absolute) : file);
         return Files.exists(copy) ? copy : file;
@@ -117,6 +117,6 @@ public final class PatchedSources {
         Path directory = path.resolveSibling(".");
         return path.toString().endsWith(".c")
                 && files.stream()
-                        .anyMatch(file -> applied(file).resolveSibling(".").equals(directory));
+                        .anyMatch(file -> patchedCopyOrOriginal(file).resolveSibling(".").equals(directory));
     }
 }

@@ -45,11 +45,11 @@ final class ProbeTable {
      */
     void addFile(Path file, Set<String> changedNames) throws IOException {
         List<PatchedSources.Change> changesOfFile =
-                changes.stream().filter(change -> change.copy().equals(file)).toList();
+                changes.stream().filter(change -> change.patchedCopy().equals(file)).toList();
         List<Integer> firstLinesOfChangedFunctions = new ArrayList<>();
         List<List<String>> unmatchedOldBlocks = new ArrayList<>();
         for (PatchedSources.Change change : changesOfFile) {
-            change.functions().forEach(function -> firstLinesOfChangedFunctions.add(function.first()));
+            change.changedFunctions().forEach(function -> firstLinesOfChangedFunctions.add(function.first()));
             unmatchedOldBlocks.addAll(change.oldBlocks());
         }
 
@@ -68,7 +68,7 @@ final class ProbeTable {
             if (!isChanged) {
                 // Use up the old blocks of an unchanged function. Otherwise a new block elsewhere with the same text
                 // would be mistaken for old code.
-                blocks.forEach(block -> unmatchedOldBlocks.remove(block.words()));
+                blocks.forEach(block -> unmatchedOldBlocks.remove(block.tokens()));
             }
         }
 
@@ -107,7 +107,7 @@ final class ProbeTable {
     private static void markChangedBlocks(ProbedFunction probed, List<List<String>> oldBlocks) {
         for (int i = 0; i < probed.blocks().size(); i++) {
             BasicBlock block = probed.blocks().get(i);
-            boolean existedBefore = oldBlocks.remove(block.words());
+            boolean existedBefore = oldBlocks.remove(block.tokens());
             probed.changedBlocks().set(i, !existedBefore && !block.followsAssertion());
         }
     }
@@ -118,7 +118,7 @@ final class ProbeTable {
      */
     private static void markDeletions(ProbedFunction probed, SourceFile before) {
         List<List<String>> currentBlocks =
-                probed.blocks().stream().map(BasicBlock::words).toList();
+                probed.blocks().stream().map(BasicBlock::tokens).toList();
         for (SourceFunction function : before.functions()) {
             if (!function.name().equals(probed.function().name())) {
                 continue;
@@ -129,9 +129,9 @@ final class ProbeTable {
                 BasicBlock block = old.get(index);
                 // A block's guard is the branch condition or label in front of it. Look for an old block that has no
                 // guard, and that the patched function no longer has.
-                if (block.guard().isEmpty() && !currentBlocks.contains(block.words())) {
+                if (block.guard().isEmpty() && !currentBlocks.contains(block.tokens())) {
                     BasicBlock leading = BasicBlock.leadingTo(old, index);
-                    int position = currentBlocks.indexOf(leading.words());
+                    int position = currentBlocks.indexOf(leading.tokens());
                     if (position >= 0 && !leading.followsAssertion()) {
                         probed.changedBlocks().set(position);
                     }
@@ -161,7 +161,7 @@ final class ProbeTable {
             BasicBlock block = blocks.get(index);
             // Positions refer to the original text, so shift them by the length of the earlier probes.
             int insertedSoFar = text.length() - originalLength;
-            text.insert(block.before().end() + insertedSoFar, block.prefix(probed.probeCall(index)));
+            text.insert(block.precedingUnit().end() + insertedSoFar, block.textToInsert(probed.probeCall(index)));
         }
     }
 

@@ -52,7 +52,7 @@ record ProbedFunction(
         String parameter = countParameter;
         return parameter != null
                 && changedBlocks.stream()
-                        .anyMatch(block -> blocks.get(block).words().contains(parameter));
+                        .anyMatch(block -> blocks.get(block).tokens().contains(parameter));
     }
 
     /** Whether {@code other}, from another parse of the file, is the same function: same name, same line. */

@@ -19,7 +19,7 @@ import java.util.function.BooleanSupplier;
  * <ol>
  *   <li>{@link #addAll} numbers the blocks of the files, in a {@link ProbeTable}.
  *   <li>{@link #instrument} inserts the probes.
- *   <li>At run time the probes call {@link #hit}.
+ *   <li>At run time the probes call {@link #recordHit}.
  *   <li>{@link #report} describes what never ran.
  * </ol>
  */
@@ -76,7 +76,7 @@ public final class SourceCoverage {
      */
     public void addAll(List<Path> files) throws IOException {
         for (Path file : files) {
-            definitions.learn(SourceFile.of(file.toString(), CFile.textOf(file)));
+            definitions.addDefinitionsOf(SourceFile.of(file.toString(), CFile.textOf(file)));
         }
         Set<String> changedNames = definitions.names();
         for (Path file : files) {
@@ -90,7 +90,7 @@ public final class SourceCoverage {
     }
 
     /** The number of probes. */
-    public int size() {
+    public int probeCount() {
         return probes.probeCount();
     }
 
@@ -107,13 +107,13 @@ public final class SourceCoverage {
     // ---- while running
 
     /** Records that a block has run. Thread-safe. */
-    public void hit(int id) {
+    public void recordHit(int id) {
         probesHit.add(id);
         hitInThisRun.get().set(id);
     }
 
     /** Records that pagetwin has done some work in place of the C code. Thread-safe. */
-    public void substituted(Substitution substitution) {
+    public void recordSubstitution(Substitution substitution) {
         // This is called very often, and a lookup is cheaper than an add.
         if (!substitutions.contains(substitution)) {
             substitutions.add(substitution);
@@ -121,7 +121,7 @@ public final class SourceCoverage {
     }
 
     /** Records that a function has asked whether the CPU has a feature. Thread-safe. */
-    public void askedForFeature(String function, String feature, boolean present) {
+    public void recordFeatureTest(String function, String feature, boolean present) {
         featureTests
                 .computeIfAbsent(new FeatureTest(function, feature), unused -> ConcurrentHashMap.newKeySet())
                 .add(present);
@@ -147,7 +147,7 @@ public final class SourceCoverage {
      * Runs a trial and returns its result, but forgets the coverage that it adds. Failures in a trial are not reported,
      * so the code that it runs must not count as tested.
      */
-    public boolean uncounted(BooleanSupplier trial) {
+    public boolean runWithoutCoverage(BooleanSupplier trial) {
         Set<Integer> before = Set.copyOf(probesHit);
         Set<Substitution> substitutedBefore = Set.copyOf(substitutions);
         boolean result = trial.getAsBoolean();

@@ -63,13 +63,13 @@ public final class CFile {
     }
 
     /** Maps function names to signatures, which have one space between words. */
-    public Map<String, String> functions() {
+    public Map<String, String> functionSignatures() {
         Map<String, String> signatures = new HashMap<>();
         // A stray bracket hides functions from the parser, but not from the scan. With the scan's results, such a file
         // still reaches clang, which reports the real error.
         for (ScannedDefinition definition : scannedDefinitions) {
             if (definition.isFunction()) {
-                signatures.put(definition.name(), spaced(definition.head()));
+                signatures.put(definition.name(), joinTokensWithSpaces(definition.head()));
             }
         }
         for (SourceFunction function : parsed.functions()) {
@@ -79,13 +79,13 @@ public final class CFile {
     }
 
     /** The tokens of some code, with one space between them. */
-    private static String spaced(String code) {
+    private static String joinTokensWithSpaces(String code) {
         return String.join(" ", SourceFile.of("file.c", code).words());
     }
 
     /** The functions, macros, types and variables that the file defines. */
     public Set<String> definedNames() {
-        Set<String> names = new HashSet<>(functions().keySet());
+        Set<String> names = new HashSet<>(functionSignatures().keySet());
         parsed.units().stream().filter(unit -> unit.is(Unit.Kind.DEFINITION)).forEach(unit -> names.add(unit.name()));
         return names;
     }
@@ -114,12 +114,12 @@ public final class CFile {
     }
 
     /** The texts of all tokens of the file. */
-    public Set<String> words() {
+    public Set<String> tokens() {
         return Set.copyOf(parsed.words());
     }
 
     /** The tokens in the bodies of the file's functions, in the order of their first use. */
-    public Set<String> wordsOfCode() {
+    public Set<String> tokensOfFunctionBodies() {
         Set<String> words = new LinkedHashSet<>();
         parsed.functions().forEach(function -> function.body().forEach(unit -> words.addAll(unit.words())));
         return words;
@@ -131,7 +131,7 @@ public final class CFile {
     }
 
     /** Returns the number of the first line that mentions this name, or 0 if there is none. Directives are skipped. */
-    public int lineOf(String name) {
+    public int firstLineMentioning(String name) {
         Pattern used = Pattern.compile("\\b" + Pattern.quote(name) + "\\b");
         for (int i = 0; i < lines.size(); i++) {
             if (!lines.get(i).startsWith("#") && used.matcher(lines.get(i)).find()) {
@@ -146,7 +146,7 @@ public final class CFile {
      * are kept too, because a header may use them. The lines of other definitions are left blank, so line numbers stay
      * the same.
      */
-    public String only(Set<String> functions) {
+    public String excerptWith(Set<String> functions) {
         Set<ScannedDefinition> kept = definitionsNeededBy(functions);
         List<String> keptLines = new ArrayList<>(lines);
         for (ScannedDefinition definition : scannedDefinitions) {

@@ -66,7 +66,7 @@ public record Clang(Path clang, Path linker) {
      * Compiles a file that was generated from a C file. If {@code probes} is given, this takes three steps: compile to
      * assembly, insert the line probes into the assembly, and assemble it.
      *
-     * @param source a copy of the C file with coverage probes, or IR written by {@link #translate}
+     * @param source a copy of the C file with coverage probes, or IR written by {@link #compileToIr}
      * @param original the original C file
      * @throws SourceException if the file does not compile, with clang's diagnostics
      */
@@ -85,7 +85,7 @@ public record Clang(Path clang, Path linker) {
             int lineCount = (int) Files.readString(original, StandardCharsets.ISO_8859_1)
                     .lines()
                     .count();
-            Files.writeString(assembly, probes.mark(Files.readString(assembly), original, lineCount));
+            Files.writeString(assembly, probes.insertProbes(Files.readString(assembly), original, lineCount));
         } catch (IOException e) {
             throw new SourceException(assembly + ": " + e.getMessage());
         }
@@ -104,7 +104,7 @@ public record Clang(Path clang, Path linker) {
      *
      * @throws SourceException if the file does not compile, with clang's diagnostics
      */
-    public void translate(Path source, List<String> options, Path output) throws SourceException {
+    public void compileToIr(Path source, List<String> options, Path output) throws SourceException {
         List<String> arguments = new ArrayList<>(options);
         arguments.addAll(List.of("-g", "-S", "-emit-llvm", source.toString(), "-o", output.toString()));
         run(clang, arguments, output);
@@ -124,7 +124,7 @@ public record Clang(Path clang, Path linker) {
     }
 
     /** All errors in a file, and a warning for each call of an undeclared function. */
-    public List<String> diagnose(Path source, List<String> options, Path scratch) {
+    public List<String> diagnostics(Path source, List<String> options, Path scratch) {
         List<String> command = new ArrayList<>(List.of(clang.toString()));
         command.addAll(options);
         command.addAll(List.of(
@@ -142,7 +142,7 @@ public record Clang(Path clang, Path linker) {
      *
      * @throws SourceException if preprocessing fails for another reason than a missing header
      */
-    public List<String> missing(Path source, List<String> options, Path scratch) throws SourceException {
+    public List<String> missingHeaders(Path source, List<String> options, Path scratch) throws SourceException {
         List<String> arguments = new ArrayList<>(options);
         Path list = scratch.resolve("headers");
         // -M lists the included headers, -MG allows missing ones, and -MF names the output file.

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  */
 public final class LineProbes {
     /** The limit on lines and loop iterations per call into C. */
-    public static final int STEPS = 100_000;
+    public static final int STEP_LIMIT = 100_000;
 
     /** The directive {@code .file NUMBER "DIRECTORY" "NAME"}, which numbers a source file. */
     private static final Pattern FILE = Pattern.compile("\\t\\.file\\t(\\d+) \"([^\"]*)\" \"([^\"]*)\".*");
@@ -46,7 +46,7 @@ public final class LineProbes {
      *     Java ({@code pt_called}) until Java has counted the block. Their flags follow the line flags in
      *     {@code pt_ran}
      */
-    public String counter(int blocks) {
+    public String runtimeSource(int blocks) {
         return """
                 unsigned pt_steps;
                 unsigned pt_line;
@@ -77,7 +77,7 @@ public final class LineProbes {
     }
 
     /** A probe's location, such as {@code mteswap.c:57}; empty for {@link #NO_LINE}. */
-    public String place(int number) {
+    public String locationOf(int number) {
         int file = fileNames.size() - 1;
         while (file >= 0 && firstProbes.get(file) > number) {
             file--;
@@ -92,7 +92,7 @@ public final class LineProbes {
      * @param source the C file; lines from headers get no probes
      * @param lineCount the number of lines in the file
      */
-    public String mark(String assembly, Path source, int lineCount) {
+    public String insertProbes(String assembly, Path source, int lineCount) {
         int probeOfFirstLine = size();
         fileNames.add(String.valueOf(source.getFileName()));
         firstProbes.add(probeOfFirstLine + lineCount);

@@ -24,7 +24,7 @@ public final class SourceException extends Exception {
     }
 
     /** Whether the cause is a limit of pagetwin rather than an error in the input. */
-    public boolean isLimit() {
+    public boolean isStubLimit() {
         return limit;
     }
 

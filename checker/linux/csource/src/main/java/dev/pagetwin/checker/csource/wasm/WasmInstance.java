@@ -35,7 +35,7 @@ public final class WasmInstance {
          * @param arguments the arguments; 32-bit values are sign-extended
          * @return the result, truncated to the C type; a {@code _Bool} must be 0 or 1
          */
-        long to(long[] arguments);
+        long handle(long[] arguments);
     }
 
     /** An exported C function. */
@@ -89,9 +89,9 @@ public final class WasmInstance {
                 .withMemoryFactory(memory)
                 .withMachineFactory(code.machine())
                 .build();
-        this.stackPointer = code.has("__stack_pointer") ? instance.exports().global("__stack_pointer") : null;
-        this.stepsAddress = code.lines() == null ? NO_PROBES : address("pt_steps");
-        this.lineAddress = code.lines() == null ? NO_PROBES : address("pt_line");
+        this.stackPointer = code.hasExport("__stack_pointer") ? instance.exports().global("__stack_pointer") : null;
+        this.stepsAddress = code.lineProbes() == null ? NO_PROBES : addressOf("pt_steps");
+        this.lineAddress = code.lineProbes() == null ? NO_PROBES : addressOf("pt_line");
     }
 
     /** Adapts a handler to the WebAssembly engine. Without a handler, a call of the import traps. */
@@ -101,7 +101,7 @@ public final class WasmInstance {
             if (handler == null) {
                 throw new Trap("a call of " + imported.name() + ", which is undefined");
             }
-            long value = handler.to(arguments);
+            long value = handler.handle(arguments);
             return returnsValue ? new long[] {value} : NO_RESULT;
         });
     }
@@ -111,18 +111,18 @@ public final class WasmInstance {
     }
 
     /** The address of an exported C variable or linker symbol, such as {@code __data_end}. */
-    public int address(String name) {
+    public int addressOf(String name) {
         return (int) instance.exports().global(name).getValue();
     }
 
     /** The end address of the C globals, excluding the variables of the line probes. */
     public int variablesEnd() {
-        int end = address("__data_end");
+        int end = addressOf("__data_end");
         if (!hasProbes()) {
             return end;
         }
         // The probes' variables come last, so the user's globals end at the lowest address of a probe variable.
-        int firstOfProbes = Math.min(stepsAddress, Math.min(lineAddress, address("pt_ran")));
+        int firstOfProbes = Math.min(stepsAddress, Math.min(lineAddress, addressOf("pt_ran")));
         return Math.min(end, firstOfProbes);
     }
 
@@ -144,7 +144,7 @@ public final class WasmInstance {
         int outerSteps = 0;
         if (hasProbes()) {
             outerSteps = memory().readInt(stepsAddress);
-            memory().writeI32(stepsAddress, LineProbes.STEPS);
+            memory().writeI32(stepsAddress, LineProbes.STEP_LIMIT);
         }
         try {
             long[] result = function.apply(arguments);
@@ -175,7 +175,7 @@ public final class WasmInstance {
      * From now on, adds the number of each executed line to the set {@code executedLines}.
      * Null turns that off. Returns the set that was in use before.
      */
-    public @Nullable BitSet trace(@Nullable BitSet executedLines) {
+    public @Nullable BitSet traceLinesInto(@Nullable BitSet executedLines) {
         BitSet previous = trace;
         trace = executedLines;
         if (executedLines != null) {
@@ -188,13 +188,13 @@ public final class WasmInstance {
      * Runs calls that only read the C code's state for the checker. They are left out of the trace and the coverage.
      */
     public void inspect(Runnable calls) {
-        BitSet previous = trace(null);
+        BitSet previous = traceLinesInto(null);
         inspecting = true;
         try {
             calls.run();
         } finally {
             inspecting = false;
-            trace(previous);
+            traceLinesInto(previous);
         }
     }
 
@@ -209,12 +209,12 @@ public final class WasmInstance {
 
     /** Clears {@code pt_ran}, the C array in which each probe sets a byte when its line runs. */
     private void clearExecutedLines() {
-        int flagsAddress = address("pt_ran");
+        int flagsAddress = addressOf("pt_ran");
         memory().fill((byte) 0, flagsAddress, flagsAddress + lineCount());
     }
 
     private int lineCount() {
-        LineProbes lines = code.lines();
+        LineProbes lines = code.lineProbes();
         return lines == null ? 0 : lines.size();
     }
 
@@ -222,7 +222,7 @@ public final class WasmInstance {
     private void collectExecutedLines() {
         BitSet executedLines = trace;
         if (executedLines != null) {
-            byte[] lineFlags = memory().readBytes(address("pt_ran"), lineCount());
+            byte[] lineFlags = memory().readBytes(addressOf("pt_ran"), lineCount());
             for (int i = 1; i < lineFlags.length; i++) {
                 if (lineFlags[i] != 0) {
                     executedLines.set(i);
@@ -234,14 +234,14 @@ public final class WasmInstance {
 
     /** Describes a failure by its source line, its reason and the C call stack. */
     private Trap toTrap(RuntimeException e) {
-        LineProbes lines = code.lines();
+        LineProbes lines = code.lineProbes();
         boolean ranOutOfSteps = hasProbes() && memory().readInt(stepsAddress) == 0;
         // The engine adds details after "out of bounds memory access:". Drop them.
         String reason = ranOutOfSteps
-                ? "did not return after " + LineProbes.STEPS + " lines"
+                ? "did not return after " + LineProbes.STEP_LIMIT + " lines"
                 : String.valueOf(e.getMessage()).replaceFirst("^(out of bounds memory access):.*", "$1");
-        String location = lines == null ? "" : lines.place(memory().readInt(lineAddress));
-        List<String> functions = code.functions(e);
+        String location = lines == null ? "" : lines.locationOf(memory().readInt(lineAddress));
+        List<String> functions = code.callStackOf(e);
         return new Trap(
                 (location.isEmpty() ? "" : location + ": ")
                         + reason

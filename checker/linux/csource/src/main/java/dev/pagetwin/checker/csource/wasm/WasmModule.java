@@ -22,7 +22,7 @@ public final class WasmModule {
 
     private final run.endive.wasm.WasmModule module;
     private final Function<Instance, Machine> machine;
-    private final @Nullable LineProbes lines;
+    private final @Nullable LineProbes lineProbes;
 
     /**
      * Loads a module.
@@ -33,7 +33,7 @@ public final class WasmModule {
     public WasmModule(byte[] wasm, @Nullable LineProbes lines) {
         this.module = Parser.parse(wasm);
         this.machine = MachineFactoryCompiler.builder(module).compile();
-        this.lines = lines;
+        this.lineProbes = lines;
     }
 
     run.endive.wasm.WasmModule module() {
@@ -45,8 +45,8 @@ public final class WasmModule {
     }
 
     @Nullable
-    LineProbes lines() {
-        return lines;
+    LineProbes lineProbes() {
+        return lineProbes;
     }
 
     /** An imported function. */
@@ -64,12 +64,12 @@ public final class WasmModule {
     }
 
     /** The names of the imported functions. */
-    public List<String> calls() {
+    public List<String> importNames() {
         return imports().stream().map(Import::name).toList();
     }
 
     /** Whether the module exports something of this name. */
-    public boolean has(String name) {
+    public boolean hasExport(String name) {
         for (int i = 0; i < module.exportSection().exportCount(); i++) {
             if (module.exportSection().getExport(i).name().equals(name)) {
                 return true;
@@ -79,7 +79,7 @@ public final class WasmModule {
     }
 
     /** The C call stack of an exception, innermost first. pagetwin's own functions start with {@code pt_}. */
-    List<String> functions(Throwable thrown) {
+    List<String> callStackOf(Throwable thrown) {
         return Arrays.stream(thrown.getStackTrace())
                 .map(frame -> TRANSLATED.matcher(frame.getMethodName()))
                 .filter(Matcher::matches)

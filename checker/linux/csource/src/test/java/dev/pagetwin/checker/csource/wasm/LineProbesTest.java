@@ -18,23 +18,23 @@ class LineProbesTest {
                 \t.loc\t2 5 0
                 \tdrop
                 """;
-        assertThat(probes.mark(assembly, Path.of("/src/store.c"), 10))
+        assertThat(probes.insertProbes(assembly, Path.of("/src/store.c"), 10))
                 .contains("\ti32.const\t3\n\tcall\tpt_at\n\tnop\n")
                 .containsOnlyOnce("\tcall\tpt_at");
     }
 
     @Test
     void countsEachLoopIteration() {
-        assertThat(probes.mark("\tloop\n\tbr\t0", Path.of("store.c"), 1))
+        assertThat(probes.insertProbes("\tloop\n\tbr\t0", Path.of("store.c"), 1))
                 .contains("\tloop\n\ti32.const\t0\n\tcall\tpt_at\n\tbr");
     }
 
     @Test
     void numbersProbesAcrossFiles() {
-        probes.mark("", Path.of("first.c"), 10);
-        probes.mark("", Path.of("second.c"), 5);
-        assertThat(probes.place(0)).isEmpty();
-        assertThat(probes.place(10)).isEqualTo("first.c:10");
-        assertThat(probes.place(11)).isEqualTo("second.c:1");
+        probes.insertProbes("", Path.of("first.c"), 10);
+        probes.insertProbes("", Path.of("second.c"), 5);
+        assertThat(probes.locationOf(0)).isEmpty();
+        assertThat(probes.locationOf(10)).isEqualTo("first.c:10");
+        assertThat(probes.locationOf(11)).isEqualTo("second.c:1");
     }
 }

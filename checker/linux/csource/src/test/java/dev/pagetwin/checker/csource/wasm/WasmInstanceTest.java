@@ -31,14 +31,14 @@ class WasmInstanceTest {
         Path source = Files.write(directory.resolve("guest.c"), List.of(c));
         Path counter = directory.resolve("counter.c");
         clang.compile(source, OPTIONS, lines, directory.resolve("guest.o"));
-        Files.writeString(counter, lines.counter(0));
+        Files.writeString(counter, lines.runtimeSource(0));
         clang.compile(counter, OPTIONS, null, directory.resolve("counter.o"));
         Path module = directory.resolve("guest.wasm");
         clang.link(
                 List.of(directory.resolve("guest.o"), directory.resolve("counter.o")),
                 List.of("--export=export", "--export=pt_steps", "--export=pt_line", "--export=pt_ran"),
                 module);
-        Map<String, WasmInstance.ImportHandler> answers = Map.of("outside", arguments -> outside.to(arguments));
+        Map<String, WasmInstance.ImportHandler> answers = Map.of("outside", arguments -> outside.handle(arguments));
         return new WasmInstance(new WasmModule(Files.readAllBytes(module), lines), 4, answers, ByteArrayMemory::new);
     }
 

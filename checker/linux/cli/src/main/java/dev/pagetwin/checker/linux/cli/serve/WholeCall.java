@@ -43,7 +43,7 @@ record WholeCall(Call call) implements Moves.Move {
      * {@code v2}, a file offset such as {@code o1}, or one of the hex digits a to f for a tag or a data value. A call
      * needs these values as decimal numbers.
      */
-    private static final Pattern VALUE_OF_STEP = Pattern.compile("(?<==)([vo]\\d+|[a-f])\\b");
+    private static final Pattern VALUE_IN_STEP_NOTATION = Pattern.compile("(?<==)([vo]\\d+|[a-f])\\b");
 
     /** Whether a line begins with the name of a call. */
     static boolean isCall(String line) {
@@ -63,7 +63,7 @@ record WholeCall(Call call) implements Moves.Move {
         String complete = near.complete(line, arguments, "mm", "va", "child", "to");
         try {
             return new WholeCall(
-                    Call.parse(VALUE_OF_STEP.matcher(complete).replaceAll(value -> inDecimal(value.group()))));
+                    Call.parse(VALUE_IN_STEP_NOTATION.matcher(complete).replaceAll(value -> inDecimal(value.group()))));
         } catch (IllegalArgumentException e) {
             throw new BadInput(firstWord(line) + ": " + e.getMessage());
         }
@@ -73,7 +73,7 @@ record WholeCall(Call call) implements Moves.Move {
         return line.split(" ", 2)[0];
     }
 
-    /** Converts a match of {@link #VALUE_OF_STEP}: {@code b} becomes {@code 11}, and {@code v2} becomes {@code 2}. */
+    /** Converts a match of {@link #VALUE_IN_STEP_NOTATION}: {@code b} becomes {@code 11}, and {@code v2} becomes {@code 2}. */
     private static String inDecimal(String value) {
         return value.length() == 1 ? String.valueOf(Integer.parseInt(value, 16)) : value.substring(1);
     }

@@ -35,7 +35,7 @@ final class DirectoryEvents implements AutoCloseable {
     }
 
     /** Watches a directory. If it does not exist, this watches its nearest ancestor, which reports its creation. */
-    void add(Path directory) {
+    void watch(Path directory) {
         try {
             directory
                     .toRealPath()
@@ -47,7 +47,7 @@ final class DirectoryEvents implements AutoCloseable {
         } catch (FileSystemException missingOrUnreadable) {
             Path parent = directory.toAbsolutePath().getParent();
             if (parent != null) {
-                add(parent);
+                watch(parent);
             }
         } catch (IOException e) {
             throw atLimit(e, "max_user_watches");
@@ -58,14 +58,14 @@ final class DirectoryEvents implements AutoCloseable {
      * Watches a directory and its subdirectories except {@code .git}, and returns their files. Each directory is listed
      * after its watch has begun, so that no new file is missed.
      */
-    List<Path> addBelow(Path directory) {
-        add(directory);
+    List<Path> watchAndListFilesBelow(Path directory) {
+        watch(directory);
         List<Path> files = new ArrayList<>();
         for (Path entry : entries(directory)) {
             if (!Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
                 files.add(entry);
             } else if (!entry.endsWith(".git")) {
-                files.addAll(addBelow(entry));
+                files.addAll(watchAndListFilesBelow(entry));
             }
         }
         return files;
@@ -83,7 +83,7 @@ final class DirectoryEvents implements AutoCloseable {
      * Returns the real paths that have changed since the last call. If a directory has lost events or is gone, its own
      * path is returned.
      */
-    Set<Path> take() {
+    Set<Path> takeChangedPaths() {
         Set<Path> changed = new HashSet<>();
         for (WatchKey key = service.poll(); key != null; key = service.poll()) {
             Path directory = (Path) key.watchable();

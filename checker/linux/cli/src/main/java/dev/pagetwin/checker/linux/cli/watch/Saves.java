@@ -66,7 +66,7 @@ final class Saves implements AutoCloseable {
 
     /** Takes the first stamps. Only later changes count as saves. */
     void start() {
-        stampsOfLastRun = stampFiles();
+        stampsOfLastRun = watchAndStampFiles();
     }
 
     /** All tests as of the last save. A directory is replaced by the litmus tests in it. */
@@ -84,11 +84,11 @@ final class Saves implements AutoCloseable {
         Stamps latest = stampsOfLastRun;
         while (!stop.shouldStop()) {
             LockSupport.parkNanos(QUIET_PERIOD.toNanos());
-            List<Path> changedSources = treeWatch == null ? List.of() : treeWatch.take();
+            List<Path> changedSources = treeWatch == null ? List.of() : treeWatch.takeChangedSources();
             kernelFiles.addAll(changedSources);
             Stamps earlier = latest;
-            if (!events.take().isEmpty()) {
-                latest = stampFiles();
+            if (!events.takeChangedPaths().isEmpty()) {
+                latest = watchAndStampFiles();
             }
             boolean isQuiet = changedSources.isEmpty() && latest.equals(earlier);
             boolean hasChanges = !kernelFiles.isEmpty() || !latest.equals(stampsOfLastRun);
@@ -117,7 +117,7 @@ final class Saves implements AutoCloseable {
     }
 
     /** Takes the stamps of all files. This also starts to watch any directory that is not watched yet. */
-    private Stamps stampFiles() {
+    private Stamps watchAndStampFiles() {
         Map<Path, String> tests = new LinkedHashMap<>();
         for (Path argument : inputs.tests()) {
             for (Path test : testsOf(CexFiles.named(argument))) {
@@ -141,8 +141,8 @@ final class Saves implements AutoCloseable {
             return List.of(argument);
         }
         // Watch the parent too, in case the directory is replaced.
-        events.add(argument.resolve(".."));
-        return events.addBelow(argument).stream()
+        events.watch(argument.resolve(".."));
+        return events.watchAndListFilesBelow(argument).stream()
                 .filter(file -> file.toString().endsWith(Litmus.EXTENSION))
                 .sorted()
                 .toList();
@@ -189,16 +189,16 @@ final class Saves implements AutoCloseable {
     }
 
     private List<Path> patchesBelow(Path directory) {
-        return events.addBelow(directory).stream()
+        return events.watchAndListFilesBelow(directory).stream()
                 .filter(file -> PATCH_FILE_NAME.matcher(Directories.name(file)).matches())
                 .toList();
     }
 
     /** Watches a file and, if it is a link, its target. Returns its stamp, which is empty if there is no file. */
     private String watchAndStamp(Path file) {
-        events.add(Directories.parent(file));
+        events.watch(Directories.parent(file));
         try {
-            events.add(Directories.parent(file.toRealPath()));
+            events.watch(Directories.parent(file.toRealPath()));
             return Files.readAttributes(file, "unix:ino,size,ctime").toString();
         } catch (IOException missing) {
             return "";

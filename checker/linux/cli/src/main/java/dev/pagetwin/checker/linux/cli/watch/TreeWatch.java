@@ -35,10 +35,10 @@ final class TreeWatch implements AutoCloseable {
         } catch (IOException e) {
             throw new BadInput("--tree " + given + ": no such directory; give a Linux source tree");
         }
-        events.add(tree);
+        events.watch(tree);
         for (Path top : DirectoryEvents.entries(tree)) {
             if (Files.isDirectory(top) && TreeFiles.isSource(top)) {
-                events.addBelow(top);
+                events.watchAndListFilesBelow(top);
             }
         }
     }
@@ -57,13 +57,13 @@ final class TreeWatch implements AutoCloseable {
     }
 
     /** Returns the sources that have changed since the last call, relative to the tree. */
-    List<Path> take() {
+    List<Path> takeChangedSources() {
         List<Path> changed = new ArrayList<>();
-        for (Path path : events.take()) {
+        for (Path path : events.takeChangedPaths()) {
             if (!isInKernel(path)) {
                 continue;
             }
-            changed.addAll(Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS) ? events.addBelow(path) : List.of(path));
+            changed.addAll(Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS) ? events.watchAndListFilesBelow(path) : List.of(path));
         }
         return changed.stream().map(tree::relativize).filter(this::isSource).toList();
     }
