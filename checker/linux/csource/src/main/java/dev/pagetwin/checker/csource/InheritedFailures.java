@@ -21,9 +21,9 @@ import java.util.concurrent.ConcurrentSkipListSet;
  * Decides whether a failure of patched C code is the patch's fault, or is inherited from the <em>base</em>, which is
  * the same code without the patch.
  *
- * <p>{@link #recordIfInherited} runs the failing steps on the base. If the base fails in the same way or earlier, the failure
- * is <em>inherited</em>: it is remembered for the report, but does not count against the patch. The steps are run for
- * every failure, because two different bugs can break the same property.
+ * <p>{@link #recordIfInherited} runs the failing steps on the base. If the base fails in the same way or earlier, the
+ * failure is <em>inherited</em>: it is remembered for the report, but does not count against the patch. The steps are
+ * run for every failure, because two different bugs can break the same property.
  */
 public final class InheritedFailures {
     /** The name of the property that a leak breaks. */

@@ -26,8 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>This small snapshot allows symmetry reduction: a search treats states as equal if they differ only in the
  * numbering of slots. Loading a snapshot resets the C code and saves each slot's tags again.
  *
- * <p>This is sound only if the saved tags determine all of the C state. {@link #passesTrial} tests that beforehand, and every
- * snapshot verifies it.
+ * <p>This is sound only if the saved tags determine all of the C state. {@link #passesTrial} tests that beforehand, and
+ * every snapshot verifies it.
  */
 final class PerSlotStoreInC extends StoreInC {
     private static final int TRIAL_STEPS = 300;

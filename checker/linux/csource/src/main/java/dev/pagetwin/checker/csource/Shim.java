@@ -10,8 +10,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The environment that lets one kind of kernel file compile and run without the rest of the kernel.
  *
  * <p>A shim has stub headers that replace the kernel's, and export wrappers ({@code exports.c}) through which Java
- * calls the file's functions. Both are resources in the directory of the shim's name. {@link #forFileDefining} picks the shim for a
- * file by the functions that the file defines.
+ * calls the file's functions. Both are resources in the directory of the shim's name. {@link #forFileDefining} picks
+ * the shim for a file by the functions that the file defines.
  */
 enum Shim {
     /** Tags in memory and of swapped-out pages: {@code mteswap.c}, {@code copypage.c}, {@code kernel/mte.c}. */

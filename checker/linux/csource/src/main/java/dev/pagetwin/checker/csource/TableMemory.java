@@ -10,9 +10,9 @@ import run.endive.wasm.types.MemoryLimits;
 /**
  * The memory of a sandbox in which the C code works directly on the model's page tables.
  *
- * <p>Addresses below {@link #FORWARDED_BASE} are ordinary WebAssembly memory. Each access at or above that address is forwarded
- * to an {@link ForwardedWords}, as a read or write of a 64-bit word, in program order. For page table code these words are the
- * model's PTEs. For the C code that saves MTE tags, they are the {@code struct page} array instead.
+ * <p>Addresses below {@link #FORWARDED_BASE} are ordinary WebAssembly memory. Each access at or above that address is
+ * forwarded to an {@link ForwardedWords}, as a read or write of a 64-bit word, in program order. For page table code
+ * these words are the model's PTEs. For the C code that saves MTE tags, they are the {@code struct page} array instead.
  */
 @SuppressWarnings("removal") // the interface still requires its deprecated methods
 final class TableMemory implements Memory {

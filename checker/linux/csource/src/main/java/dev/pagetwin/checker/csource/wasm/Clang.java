@@ -99,8 +99,8 @@ public record Clang(Path clang, Path linker) {
     }
 
     /**
-     * Compiles a file to LLVM IR, and writes that to {@code output}. The IR keeps any inline assembly, even if it is for
-     * another architecture, so that the caller can replace it.
+     * Compiles a file to LLVM IR, and writes that to {@code output}. The IR keeps any inline assembly, even if it is
+     * for another architecture, so that the caller can replace it.
      *
      * @throws SourceException if the file does not compile, with clang's diagnostics
      */

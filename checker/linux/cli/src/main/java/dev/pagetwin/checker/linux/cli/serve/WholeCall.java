@@ -73,7 +73,10 @@ record WholeCall(Call call) implements Moves.Move {
         return line.split(" ", 2)[0];
     }
 
-    /** Converts a match of {@link #VALUE_IN_STEP_NOTATION}: {@code b} becomes {@code 11}, and {@code v2} becomes {@code 2}. */
+    /**
+     * Converts a match of {@link #VALUE_IN_STEP_NOTATION}: {@code b} becomes {@code 11}, and {@code v2} becomes
+     * {@code 2}.
+     */
     private static String inDecimal(String value) {
         return value.length() == 1 ? String.valueOf(Integer.parseInt(value, 16)) : value.substring(1);
     }
