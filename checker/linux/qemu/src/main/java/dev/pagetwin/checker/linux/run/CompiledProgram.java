@@ -51,81 +51,33 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
     BitSet run(KernelRun run) {
         BitSet ranOnBase = new BitSet();
         VmConfig vm = run.target().vm();
-        VmConfig baseVm = run.target().base();
-        Directories.withTemporary(Directories.parent(vm.initramfs()), work -> {
-            Path initramfs = ProgramBuilder.initramfs(vm, archive, work);
-            RunningProgram progressOnTested = new RunningProgram(name, run.context(), /* showsOutput= */ true, System::nanoTime);
-            RunningProgram progressOnBase = new RunningProgram(
-                    name + " on the base", run.context(), /* showsOutput= */ false, System::nanoTime);
-            try (Runner tested = new Runner(guestWithProgram(vm, initramfs));
-                    // Without a base this runner is never used, and so never boots.
-                    Runner base = new Runner(guestWithProgram(baseVm == null ? vm : baseVm, initramfs))) {
-                ProgramJudgement.Kernel patched = monitored(tested, progressOnTested);
-                ProgramJudgement.Kernel unpatched = baseVm == null ? null : monitored(base, progressOnBase);
-                addResults(ProgramJudgement.of(patched, unpatched), run);
-                run.runner().coverage().or(tested.coverage());
-                ranOnBase.or(base.coverage());
-            } catch (GuestException e) {
-                TestResult guestError = VerdictTable.judge(
-                        new GuestError(name, e, run.context().stop().shouldStop()));
-                run.summary().show(guestError.withDetail(String.join("\n", ProgramReport.excerpt(progressOnTested.output()))));
-            }
+        Directories.withTemporary(Directories.parent(vm.initramfs()), workDirectory -> {
+            Path initramfs = ProgramBuilder.initramfs(vm, archive, workDirectory);
+            runInGuests(run, initramfs, ranOnBase);
         });
         return ranOnBase;
     }
 
-    /**
-     * Returns a result for each problem of the program, unless the base has the same problem. One more result says how
-     * the program ended. It is added in three cases: there is no other result, the program has hit a limit, or an
-     * excused failure has cut the program short.
-     *
-     * @param knownSignatures identify the failures that a kernel without a base is known to have
-     * @param accepted the user's {@code --baseline}
-     */
-    List<TestResult> results(ProgramJudgement runs, Set<String> knownSignatures, Baseline accepted) {
-        List<TestResult> tests = new ArrayList<>();
-        for (ProgramJudgement.Problem problem : runs.problems()) {
-            TestResult test = VerdictTable.judge(new ProgramProblem(name, problem, runs, isSelftestOfBase, knownSignatures));
-            // With a base, a known problem gets no result, only a note in the summary.
-            if (!test.known() || runs.onBase() == null) {
-                tests.add(test);
-            }
+    /** Runs the program on both kernels, and adds the instructions that the base has run to {@code ranOnBase}. */
+    private void runInGuests(KernelRun run, Path initramfs, BitSet ranOnBase) {
+        VmConfig vm = run.target().vm();
+        VmConfig baseVm = run.target().base();
+        RunningProgram progressOnTested = new RunningProgram(name, run.context(), /* showsOutput= */ true, System::nanoTime);
+        RunningProgram progressOnBase = new RunningProgram(
+                name + " on the base", run.context(), /* showsOutput= */ false, System::nanoTime);
+        try (Runner tested = new Runner(guestWithProgram(vm, initramfs));
+                // Without a base this runner is never used, and so never boots.
+                Runner base = new Runner(guestWithProgram(baseVm == null ? vm : baseVm, initramfs))) {
+            ProgramJudgement.Kernel patched = monitored(tested, progressOnTested);
+            ProgramJudgement.Kernel unpatched = baseVm == null ? null : monitored(base, progressOnBase);
+            addResults(ProgramJudgement.of(patched, unpatched), run);
+            run.runner().coverage().or(tested.coverage());
+            ranOnBase.or(base.coverage());
+        } catch (GuestException e) {
+            TestResult guestError = VerdictTable.judge(
+                    new GuestError(name, e, run.context().stop().shouldStop()));
+            run.summary().show(guestError.withDetail(String.join("\n", ProgramReport.excerpt(progressOnTested.output()))));
         }
-        ProgramEnd end = new ProgramEnd(name, runs.run());
-        boolean allExcused = tests.stream().allMatch(test -> test.known() || accepted.accepts(test.signature()));
-        boolean cutShortByExcusedFailure = allExcused && !runs.run().hasEnded();
-        if (tests.isEmpty() || end.reachedLimit() || cutShortByExcusedFailure) {
-            tests.add(VerdictTable.judge(end));
-        }
-        return tests;
-    }
-
-    /** Adds the results to a run's summary. The last of them shows the program's output. */
-    private void addResults(ProgramJudgement runs, KernelRun run) {
-        KernelSummary summary = run.summary();
-        List<TestResult> tests =
-                results(runs, run.signaturesThatExcuseFailures(), run.context().baseline());
-        TestResult last = tests.remove(tests.size() - 1);
-        tests.forEach(summary::add);
-        ProgramReport report = new ProgramReport(name, runs);
-        String ownDetail = last.detail().isEmpty() ? "" : last.detail() + "\n";
-        summary.show(last.withDetail(ownDetail + String.join("\n", report.detail(writeOutput(report, run)))));
-        summary.addRulesForReview(runs.run().forReview());
-        for (ProgramJudgement.Problem problem : runs.problems()) {
-            if (problem.blame() == ProgramJudgement.Blame.KNOWN) {
-                summary.line(Topic.KNOWN, name + ": " + runs.publicText(problem));
-                summary.caveat(name + " fails on the base too");
-            }
-        }
-    }
-
-    /** Returns the file with the complete output, or null if none is needed or it cannot be written. */
-    private static @Nullable Path writeOutput(ProgramReport report, KernelRun run) {
-        boolean withheld = report.withholdsAny();
-        Path file = report.logFile(
-                withheld ? run.target().privateDirectory() : run.context().out());
-        boolean isWritten = report.isAbridged() && run.failureReporter().write(file, report.completeOutput(), withheld);
-        return isWritten ? file : null;
     }
 
     /** Adds the program's initramfs, more memory and a hugetlb pool to the config of a guest. */
@@ -138,5 +90,59 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
     /** Returns a way to run the program on one kernel, within the instruction limit and with its progress shown. */
     private static ProgramJudgement.Kernel monitored(Runner runner, RunningProgram shown) {
         return (start, leaks) -> ProgramMonitor.run(runner, start, leaks, MAX_INSTRUCTIONS, shown.watcherOfRun(start));
+    }
+
+    /** Adds the results to a run's summary. The last of them shows the program's output. */
+    private void addResults(ProgramJudgement judgement, KernelRun run) {
+        KernelSummary summary = run.summary();
+        List<TestResult> tests =
+                results(judgement, run.signaturesThatExcuseFailures(), run.context().baseline());
+        TestResult last = tests.remove(tests.size() - 1);
+        tests.forEach(summary::add);
+        ProgramReport report = new ProgramReport(name, judgement);
+        String ownDetail = last.detail().isEmpty() ? "" : last.detail() + "\n";
+        summary.show(last.withDetail(ownDetail + String.join("\n", report.detail(writeOutput(report, run)))));
+        summary.addRulesForReview(judgement.run().forReview());
+        for (ProgramJudgement.Problem problem : judgement.problems()) {
+            if (problem.blame() == ProgramJudgement.Blame.KNOWN) {
+                summary.line(Topic.KNOWN, name + ": " + judgement.publicText(problem));
+                summary.caveat(name + " fails on the base too");
+            }
+        }
+    }
+
+    /**
+     * Returns a result for each problem of the program, unless the base has the same problem. One more result says how
+     * the program ended. It is added in three cases: there is no other result, the program has hit a limit, or an
+     * excused failure has cut the program short.
+     *
+     * @param knownSignatures identify the failures that a kernel without a base is known to have
+     * @param accepted the user's {@code --baseline}
+     */
+    List<TestResult> results(ProgramJudgement judgement, Set<String> knownSignatures, Baseline accepted) {
+        List<TestResult> tests = new ArrayList<>();
+        for (ProgramJudgement.Problem problem : judgement.problems()) {
+            TestResult test = VerdictTable.judge(new ProgramProblem(name, problem, judgement, isSelftestOfBase, knownSignatures));
+            // With a base, a known problem gets no result, only a note in the summary.
+            if (!test.known() || judgement.onBase() == null) {
+                tests.add(test);
+            }
+        }
+        ProgramEnd end = new ProgramEnd(name, judgement.run());
+        boolean allExcused = tests.stream().allMatch(test -> test.known() || accepted.accepts(test.signature()));
+        boolean cutShortByExcusedFailure = allExcused && !judgement.run().hasEnded();
+        if (tests.isEmpty() || end.reachedLimit() || cutShortByExcusedFailure) {
+            tests.add(VerdictTable.judge(end));
+        }
+        return tests;
+    }
+
+    /** Returns the file with the complete output, or null if none is needed or it cannot be written. */
+    private static @Nullable Path writeOutput(ProgramReport report, KernelRun run) {
+        boolean withheld = report.withholdsAny();
+        Path file = report.logFile(
+                withheld ? run.target().privateDirectory() : run.context().out());
+        boolean isWritten = report.isAbridged() && run.failureReporter().write(file, report.completeOutput(), withheld);
+        return isWritten ? file : null;
     }
 }

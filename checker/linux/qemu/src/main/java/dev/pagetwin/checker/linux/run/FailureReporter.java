@@ -28,6 +28,71 @@ import java.util.Locale;
  * @param exposure decides which failures are withheld
  */
 public record FailureReporter(KernelTarget target, Capabilities kernel, RunContext context, Exposure exposure) {
+    /** The result of a bug that a search has found. Unless the bug is known, this writes its counterexample. */
+    TestResult resultWithCounterexample(Bug bug) {
+        return forBug(bug).writeAndReport(bug);
+    }
+
+    /** The result of a bug that an existing file or test has shown. No file is written. */
+    TestResult resultWithoutFile(String name, Bug bug) {
+        return forBug(bug).result(name, bug);
+    }
+
+    /** Returns a copy with the exposure of a bug that triage has judged. */
+    FailureReporter forBug(Bug bug) {
+        return new FailureReporter(target, kernel, context, exposureOf(bug));
+    }
+
+    /**
+     * Returns a copy for a failure that is not judged yet. With a base, this failure is always withheld: even if its
+     * program is harmless on the patched kernel, it may crash the base.
+     */
+    FailureReporter forUnjudgedFailure() {
+        return target.base() == null ? this : new FailureReporter(target, kernel, context, Exposure.BUG_OF_BASE);
+    }
+
+    /**
+     * How much a bug may reveal about released kernels. A bug that the patch is shown to cause exists in no released
+     * kernel, and so reveals nothing.
+     */
+    private Exposure exposureOf(Bug bug) {
+        boolean baseMayHaveRelatedBug = bug.isNew() && !bug.isNewAndRuledOutOnBase();
+        if (bug.harmsBase() || baseMayHaveRelatedBug) {
+            return Exposure.BUG_OF_BASE;
+        }
+        return isCausedByPatch(bug) || bug.isBoundedCache() ? Exposure.NONE : Exposure.SAME_FAILURE;
+    }
+
+    /** Whether the patch under test is shown to cause a bug. */
+    boolean isCausedByPatch(Bug bug) {
+        return target.base() != null && bug.isNewAndRuledOutOnBase();
+    }
+
+    private TestResult writeAndReport(Bug bug) {
+        Finding finding = bug.finding();
+        TestResult test = result(baseFileName(finding), bug);
+        if (bug.isKnown()) {
+            return test;
+        }
+        Path file = path(finding, test.name() + Counterexamples.EXTENSION);
+        boolean written = write(finding, file);
+        if (isWithheld(finding)) {
+            // Do not attach the file to the result, since the HTML report would then copy it to a public place.
+            return written ? test.withDetail(Redaction.ADVICE + "\nwritten to " + file) : test;
+        }
+        if (!written) {
+            return test.withDetail(cex(finding, file).print());
+        }
+        TestResult.Location firstLineOfFile =
+                new TestResult.Location(file.toString(), 1, finding.failure().title(), List.of());
+        return test.withCounterexample(file).withLocation(firstLineOfFile);
+    }
+
+    private TestResult result(String name, Bug bug) {
+        boolean hasBase = target.base() != null;
+        return Redaction.result(name, bug, hasBase, exposure);
+    }
+
     boolean isWithheld(Finding finding) {
         return exposure.withholds(finding);
     }
@@ -78,70 +143,5 @@ public record FailureReporter(KernelTarget target, Capabilities kernel, RunConte
             }
             Output.write(file, text);
         });
-    }
-
-    /** Returns a copy with the exposure of a bug that triage has judged. */
-    FailureReporter forBug(Bug bug) {
-        return new FailureReporter(target, kernel, context, exposureOf(bug));
-    }
-
-    /**
-     * Returns a copy for a failure that is not judged yet. With a base, this failure is always withheld: even if its
-     * program is harmless on the patched kernel, it may crash the base.
-     */
-    FailureReporter forUnjudgedFailure() {
-        return target.base() == null ? this : new FailureReporter(target, kernel, context, Exposure.BUG_OF_BASE);
-    }
-
-    /**
-     * How much a bug may reveal about released kernels. A bug that the patch is shown to cause exists in no released
-     * kernel, and so reveals nothing.
-     */
-    private Exposure exposureOf(Bug bug) {
-        boolean baseMayHaveRelatedBug = bug.isNew() && !bug.isNewAndRuledOutOnBase();
-        if (bug.harmsBase() || baseMayHaveRelatedBug) {
-            return Exposure.BUG_OF_BASE;
-        }
-        return isCausedByPatch(bug) || bug.isBoundedCache() ? Exposure.NONE : Exposure.SAME_FAILURE;
-    }
-
-    /** Whether the patch under test is shown to cause a bug. */
-    boolean isCausedByPatch(Bug bug) {
-        return target.base() != null && bug.isNewAndRuledOutOnBase();
-    }
-
-    /** The result of a bug that an existing file or test has shown. No file is written. */
-    TestResult resultWithoutFile(String name, Bug bug) {
-        return forBug(bug).result(name, bug);
-    }
-
-    /** The result of a bug that a search has found. Unless the bug is known, this writes its counterexample. */
-    TestResult resultWithCounterexample(Bug bug) {
-        return forBug(bug).writeAndReport(bug);
-    }
-
-    private TestResult writeAndReport(Bug bug) {
-        Finding finding = bug.finding();
-        TestResult test = result(baseFileName(finding), bug);
-        if (bug.isKnown()) {
-            return test;
-        }
-        Path file = path(finding, test.name() + Counterexamples.EXTENSION);
-        boolean written = write(finding, file);
-        if (isWithheld(finding)) {
-            // Do not attach the file to the result, since the HTML report would then copy it to a public place.
-            return written ? test.withDetail(Redaction.ADVICE + "\nwritten to " + file) : test;
-        }
-        if (!written) {
-            return test.withDetail(cex(finding, file).print());
-        }
-        TestResult.Location firstLineOfFile =
-                new TestResult.Location(file.toString(), 1, finding.failure().title(), List.of());
-        return test.withCounterexample(file).withLocation(firstLineOfFile);
-    }
-
-    private TestResult result(String name, Bug bug) {
-        boolean hasBase = target.base() != null;
-        return Redaction.result(name, bug, hasBase, exposure);
     }
 }

@@ -16,25 +16,25 @@ import java.util.TreeSet;
  * file. {@link #deleteAndReturnRemaining} deletes these files after the final counterexamples have been written.
  */
 final class InterimFiles implements Bugs.Listener {
-    private final FailureReporter failures;
+    private final FailureReporter failureReporter;
     private final Set<Path> unshrunkFiles = new TreeSet<>();
     private final Set<Path> shrunkFiles = new HashSet<>();
     private boolean hasEveryWriteSucceeded = true;
 
-    InterimFiles(FailureReporter failures) {
-        this.failures = failures;
+    InterimFiles(FailureReporter failureReporter) {
+        this.failureReporter = failureReporter;
     }
 
     /** Writes a failure before it is shrunk. Returns the action that deletes the unshrunk files again. */
     @Override
     public Runnable save(Finding finding) {
-        write(failures.forUnjudgedFailure(), finding, "-unshrunk", unshrunkFiles);
+        write(failureReporter.forUnjudgedFailure(), finding, "-unshrunk", unshrunkFiles);
         return () -> unshrunkFiles.removeIf(InterimFiles::delete);
     }
 
     @Override
     public void found(Bug bug) {
-        if (!bug.isKnown() && write(failures.forBug(bug), bug.finding(), "-interim", shrunkFiles)) {
+        if (!bug.isKnown() && write(failureReporter.forBug(bug), bug.finding(), "-interim", shrunkFiles)) {
             unshrunkFiles.removeIf(InterimFiles::delete);
         }
     }

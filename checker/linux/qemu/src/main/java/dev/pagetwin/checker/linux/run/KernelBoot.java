@@ -63,7 +63,8 @@ public final class KernelBoot {
             Consumer<KernelRun> command) {
         RunContext context = OverallProgress.addedTo(givenContext);
         KernelRun run = null;
-        // The errors of the executor, pagetwin's test program in the guest, while the base boots. Null without a base.
+        // The errors that the executor, pagetwin's program in the guest, has had while the base booted. Null without a
+        // base.
         List<ExecutorError> errorsOfBase = null;
         try {
             context.progress().at("booting", /* steps= */ 0, /* max= */ 0);
@@ -81,9 +82,9 @@ public final class KernelBoot {
             // The kernel has crashed with no test call made. Add two results: the crash, and the fact that it has
             // prevented the tests.
             reportBootErrors(errorsOfBase, crash.bootErrors(), context, summary);
-            BootCrash evidence = new BootCrash(crash.failure());
-            summary.add(evidence);
-            summary.add(new TestsPrevented(evidence));
+            BootCrash bootCrash = new BootCrash(crash.failure());
+            summary.add(bootCrash);
+            summary.add(new TestsPrevented(bootCrash));
         }
         return run;
     }
@@ -154,37 +155,35 @@ public final class KernelBoot {
                 /* ranOnBase= */ new BitSet());
     }
 
-    /**
-     * Returns the signatures of the known failures: from the file of {@code --baseline} if that option is given, and
-     * otherwise from the default baselines that come with pagetwin.
-     */
+    /** Returns the signatures of the known failures, which are listed in files called baselines. */
     private static List<Signature> readKnownSignatures(
             KernelTarget target, String release, RunContext context, KernelSummary summary) {
-        Stream<Baseline> baselines = Stream.of(context.baseline());
-        List<Path> defaultFiles = target.knownFailureFiles();
         // Compare by identity: an empty --baseline file equals NONE, but must turn the default baselines off.
         boolean userGaveBaseline = context.baseline() != Baseline.NONE;
-        if (!defaultFiles.isEmpty() && !userGaveBaseline) {
-            List<Path> files = defaultFiles;
-            if (target.base() == null) {
-                // Without a base, the baselines alone excuse failures. So keep only the files whose bugs are not fixed
-                // in this release, and tell the user which files these are.
-                files = StockBaselines.unfixedIn(release, files);
-                String names = files.stream()
-                        .map(file -> String.valueOf(file.getFileName()))
-                        .collect(Collectors.joining(", "));
-                summary.line(
-                        Topic.BASELINE,
-                        LinuxCounterexamples.DIRECTORY + "/known/" + names + "; --baseline replaces it");
-            }
-            baselines = files.stream().map(Baseline::read);
-        }
+        Stream<Baseline> baselines = userGaveBaseline || target.knownFailureFiles().isEmpty()
+                ? Stream.of(context.baseline())
+                : defaultBaselineFiles(target, release, summary).stream().map(Baseline::read);
         return baselines
                 .flatMap(baseline -> baseline.signatures().stream())
                 .distinct()
                 .sorted()
                 .map(Signature::parse)
                 .toList();
+    }
+
+    /**
+     * Chooses among the baselines that come with pagetwin. Without a base, the baselines alone excuse failures. Then
+     * only the files whose bugs are not fixed in this release are used, and the summary names them.
+     */
+    private static List<Path> defaultBaselineFiles(KernelTarget target, String release, KernelSummary summary) {
+        if (target.base() != null) {
+            return target.knownFailureFiles();
+        }
+        List<Path> files = StockBaselines.unfixedIn(release, target.knownFailureFiles());
+        String names =
+                files.stream().map(file -> String.valueOf(file.getFileName())).collect(Collectors.joining(", "));
+        summary.line(Topic.BASELINE, LinuxCounterexamples.DIRECTORY + "/known/" + names + "; --baseline replaces it");
+        return files;
     }
 
     /** Runs the command if the kernel has swap and MTE, and adds the notes that every command needs. */

@@ -102,7 +102,7 @@ public final class KernelComparison implements OpenKernel {
                     /* base= */ null,
                     namedContext,
                     summary,
-                    run -> tests.run(run, /* built= */ null, /* progressShare= */ 1));
+                    run -> tests.run(run, /* treeContext= */ null, /* progressShare= */ 1));
         } finally {
             guests.release();
         }

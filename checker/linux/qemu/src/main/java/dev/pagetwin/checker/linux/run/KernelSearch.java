@@ -178,19 +178,6 @@ public final class KernelSearch {
     }
 
     /**
-     * The transitions that ran changed code, with the most valuable first. Each is given as the state after its call.
-     */
-    private static List<State> transitionsThatRanPatch(Corpus corpus) {
-        return corpus.entries().stream()
-                .sorted(Comparator.comparingInt(Corpus.Entry::rank))
-                .map(Corpus.Entry::transition)
-                .filter(Transition::ranPatch)
-                .map(transition -> transition.from().then(transition.move()))
-                .distinct()
-                .toList();
-    }
-
-    /**
      * Runs a search to its end, and reports it.
      *
      * @param depth the depth of an exploration, or {@link #NO_DEPTH}
@@ -198,13 +185,34 @@ public final class KernelSearch {
     private void runAndReport(
             Search search, SearchBudget budget, SearchDriver driver, int depth, ChangeResults.Policy policy) {
         Corpus corpus = search.corpus();
-        Triage triage = driver.triage();
         // Hand this thread's booted guests over to the threads of the search.
         run.releaseVms();
         OverallProgress.beginStage(context, SEARCH_PROGRESS);
         // Null if a failure or an interrupt has ended the search.
         Comparison comparison = driver.runToEnd(corpus, search.scheduler(), search.engine(), budget);
 
+        reportHowSearchRan(search);
+        keepSamples(corpus);
+
+        Triage triage = driver.triage();
+        // Report the behaviour changes: the differences from the base that the specification allows.
+        List<SearchReport.ReportedChange> changes = List.of();
+        if (comparison != null && corpus.kernels().hasBase()) {
+            changes = new ChangeResults(run, policy).add(comparison.changes(), corpus);
+        }
+        List<Scheduler.Row> strategyRows = search.scheduler().rows();
+        // If the search has finished without a new failure, add a result that says whether it has tested enough.
+        if (comparison != null && triage.areAllBugsKnown()) {
+            run.summary().add(SearchExtent.of(corpus, strategyRows));
+        }
+        new SearchReport(corpus, strategyRows, search.starts(), depth, comparison, triage.areAllBugsKnown(), triage.baseFailures())
+                .addTo(run.summary(), changes);
+        new FixedFailures(run).report(triage.baseFailures());
+    }
+
+    /** Adds the notes on the seed, on resumed and replayed work, and on what the kernel could not test. */
+    private void reportHowSearchRan(Search search) {
+        Corpus corpus = search.corpus();
         if (search.engine() instanceof Journal journal) {
             run.summary()
                     .line(
@@ -212,26 +220,11 @@ public final class KernelSearch {
                             Phrases.count(journal.reused(), "step") + " were saved for these kernels and this seed");
         }
 
-        keepSamples(corpus);
         run.summary().detail(Topic.SEARCHED, "seed " + seed);
         run.target().search().rerunInstructions().forEach(line -> run.summary().detail(Topic.RERUN, line));
 
         run.summary().addReplayed(corpus.total().replayed());
         run.summary().reportMissingFeatures(run.features());
-
-        // Report the behaviour changes: the differences from the base that the specification allows.
-        List<SearchReport.ReportedChange> changes = List.of();
-        if (comparison != null && corpus.kernels().hasBase()) {
-            changes = new ChangeResults(run, policy).add(comparison.changes(), corpus);
-        }
-        List<Scheduler.Row> rows = search.scheduler().rows();
-        // The search has finished without a new failure. Add a result that says whether it has tested enough to pass.
-        if (comparison != null && triage.areAllBugsKnown()) {
-            run.summary().add(SearchExtent.of(corpus, rows));
-        }
-        new SearchReport(corpus, rows, search.starts(), depth, comparison, triage.areAllBugsKnown(), triage.baseFailures())
-                .addTo(run.summary(), changes);
-        new FixedFailures(run).report(triage.baseFailures());
     }
 
     /**
@@ -244,5 +237,18 @@ public final class KernelSearch {
                 run.samplePrograms().add(entry.transition().program());
             }
         }
+    }
+
+    /**
+     * The transitions that ran changed code, with the most valuable first. Each is given as the state after its call.
+     */
+    private static List<State> transitionsThatRanPatch(Corpus corpus) {
+        return corpus.entries().stream()
+                .sorted(Comparator.comparingInt(Corpus.Entry::rank))
+                .map(Corpus.Entry::transition)
+                .filter(Transition::ranPatch)
+                .map(transition -> transition.from().then(transition.move()))
+                .distinct()
+                .toList();
     }
 }

@@ -42,7 +42,7 @@ public record KernelTarget(
     @Override
     public RunResult check(UserTests tests, RunContext context) {
         Consumer<KernelRun> command =
-                run -> tests.runThenSearch(run, /* built= */ null, () -> new KernelSearch(run).check(/* tree= */ null));
+                run -> tests.runThenSearch(run, /* treeContext= */ null, () -> new KernelSearch(run).check(/* tree= */ null));
         return runInNewGuests(context, command, /* passMessage= */ "").written(context, verbose);
     }
 
@@ -55,7 +55,7 @@ public record KernelTarget(
                 return runOn(
                                 guests,
                                 context,
-                                run -> tests.run(run, /* built= */ null, /* progressShare= */ 1),
+                                run -> tests.run(run, /* treeContext= */ null, /* progressShare= */ 1),
                                 UserTests.PASSED)
                         .brief();
             }

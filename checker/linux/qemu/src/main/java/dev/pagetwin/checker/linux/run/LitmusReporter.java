@@ -42,12 +42,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>If any run may show a security bug of a released kernel, the report must not tell which case has it. The table
  * then goes to a private file, and other details are left out.
  *
- * @param built the kernels of {@code --tree}; null for a kernel image
+ * @param treeContext the kernels that were built for {@code --tree}; null for a kernel image
  * @param triage holds the failures of the runs
  * @param table the outcomes on the kernel under test, and on the kernel without the patch if there is one
  */
 record LitmusReporter(
-        KernelRun run, UserTests.@Nullable TreeContext built, Debugger debugger, Triage triage, OutcomeTable<Sweep> table) {
+        KernelRun run, UserTests.@Nullable TreeContext treeContext, Debugger debugger, Triage triage, OutcomeTable<Sweep> table) {
 
     /** Adds the test's results. {@code skippedCases} has a sentence for each group of cases that has not run. */
     void addToSummary(List<String> skippedCases) {
@@ -121,7 +121,7 @@ record LitmusReporter(
         }
         if (bug != null && !run.failureReporter().forBug(bug).isWithheld(bug.finding())) {
             Finding finding = bug.finding();
-            UserTests.TreeContext tree = built;
+            UserTests.TreeContext tree = treeContext;
             RaceSourceLines sourceLines =
                     new RaceSourceLines(run.runner(), tree == null ? null : tree.kernels().stacks());
             lines.addAll(KernelCexText.races(finding, index -> sourceLines.aroundPreemption(finding.program(), index)));
@@ -169,7 +169,7 @@ record LitmusReporter(
 
     /** Reports whether the patched and the unpatched kernel have different outcomes. */
     private void addComparison() {
-        UserTests.TreeContext tree = built;
+        UserTests.TreeContext tree = treeContext;
         boolean strict = tree != null && tree.kernels().noFunctionalChange();
         String change = table.change();
         List<TestResult> changes = new ArrayList<>();
@@ -192,7 +192,7 @@ record LitmusReporter(
     }
 
     private LitmusReport report() {
-        UserTests.TreeContext tree = built;
+        UserTests.TreeContext tree = treeContext;
         return new LitmusReport(table, !triage.hasEndedEarly(), tree == null ? null : tree.coverage());
     }
 

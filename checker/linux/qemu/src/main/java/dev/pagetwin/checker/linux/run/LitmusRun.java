@@ -36,7 +36,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class LitmusRun {
     private final KernelRun run;
-    private final UserTests.@Nullable TreeContext built;
+    private final UserTests.@Nullable TreeContext treeContext;
     private final Debugger debugger;
     private final Triage triage;
 
@@ -45,16 +45,16 @@ final class LitmusRun {
 
     private final RunnableCases runnableCases;
 
-    /** {@code built} is null for a kernel image. */
-    LitmusRun(KernelRun run, UserTests.@Nullable TreeContext built, Debugger debugger, Litmus parsed) {
+    /** {@code treeContext} is null for a kernel image. */
+    LitmusRun(KernelRun run, UserTests.@Nullable TreeContext treeContext, Debugger debugger, Litmus parsed) {
         this.run = run;
-        this.built = built;
+        this.treeContext = treeContext;
         this.debugger = debugger;
         this.triage = new Triage(run, /* failFast= */ true);
         this.runnableCases = RunnableCases.of(
                 parsed,
                 run.features().pageSize(),
-                testCase -> whySkipped(testCase.program(), run.features(), /* isImage= */ built == null));
+                testCase -> whySkipped(testCase.program(), run.features(), /* isImage= */ treeContext == null));
         this.test = runnableCases.test();
     }
 
@@ -69,48 +69,6 @@ final class LitmusRun {
     }
 
     /**
-     * Receives the results of one kernel's sweep, and shows its progress. Only the failures of the kernel under test
-     * are judged. The failures of the base are just recorded, since the judge runs the base itself when it needs to.
-     */
-    private final class SweepListener implements Sweep.Listener {
-        private final boolean watchesBase;
-
-        SweepListener(boolean watchesBase) {
-            this.watchesBase = watchesBase;
-        }
-
-        @Override
-        public void take(JobResult result) {
-            if (watchesBase) {
-                for (JobResult.Failed failed : result.failures()) {
-                    triage.addFailureOfBase(
-                            new Finding(failed.program(), failed.ours().get(0)));
-                }
-            } else {
-                triage.judge(test.name(), result.failures());
-            }
-        }
-
-        @Override
-        public void at(String activity, long done, long total) {
-            run.context()
-                    .progress()
-                    .at(test.fileName() + (watchesBase ? " on the base, " : ", ") + activity, done, total);
-        }
-
-        /** Whether the sweep should stop, because a new bug was found or the user has interrupted the run. */
-        @Override
-        public boolean shouldStop() {
-            return triage.hasEndedEarly();
-        }
-
-        @Override
-        public boolean interrupted() {
-            return run.context().stop().shouldStop();
-        }
-    }
-
-    /**
      * Runs the test, and adds its results to the summary.
      *
      * @param exhaustive whether races are preempted at every instruction
@@ -122,36 +80,18 @@ final class LitmusRun {
             run.summary().show(VerdictTable.judge(new UnmetNeeds(test.name(), runnableCases.skipped())));
             return;
         }
-        int earlierResults = run.summary().tests().size();
+        int earlierResultCount = run.summary().tests().size();
         boolean completed = false;
         try {
             OutcomeTable<Sweep> table = sweep(exhaustive, progressShare);
             completed = !run.context().stop().shouldStop();
             run.runner().coverage().or(table.tested().results().coverage());
-            new LitmusReporter(run, built, debugger, triage, table).addToSummary(runnableCases.statements());
+            new LitmusReporter(run, treeContext, debugger, triage, table).addToSummary(runnableCases.statements());
         } finally {
             triage.report(completed);
         }
-        annotateNewBug(earlierResults);
+        addKernelLogToNewBug(earlierResultCount);
         new FixedFailures(run).report(triage.baseFailures());
-    }
-
-    /**
-     * If the test has found a new bug, adds the kernel log to its result.
-     *
-     * @param earlierResults how many results the summary had before this test
-     */
-    private void annotateNewBug(int earlierResults) {
-        Bug bug = triage.firstNewBug();
-        if (bug == null || triage.hasPossibleSecurityBug() || run.context().stop().shouldStop()) {
-            return;
-        }
-        List<TestResult> results = run.summary().tests();
-        for (int i = earlierResults; i < results.size(); i++) {
-            if (results.get(i).name().equals(FailureReporter.baseFileName(bug.finding()))) {
-                results.set(i, debugger.withKernelLog(results.get(i), bug));
-            }
-        }
     }
 
     /** Sweeps the kernel under test, and then the base unless a failure has ended the test. */
@@ -201,11 +141,10 @@ final class LitmusRun {
      * patch, and the base stays the same.
      */
     private Engine withDiskCache(VmConfig base, Engine engine) {
-        // The campaign is the key of the cache. It describes the base alone, with the code that the patch changes in
-        // it.
+        // The key of the cache describes the base alone, and the code in it that the patch changes.
         Patch changedCodeOfBase = new Patch(Code.NONE, Code.NONE, Code.of(base.changedCode()));
-        Campaign campaign = new Campaign(base, /* base= */ null, run.features(), changedCodeOfBase);
-        Store store = new Store(Directories.parent(base.image()), campaign, run.summary()::reportFileError);
+        Campaign cacheKey = new Campaign(base, /* base= */ null, run.features(), changedCodeOfBase);
+        Store store = new Store(Directories.parent(base.image()), cacheKey, run.summary()::reportFileError);
         return new Journal(store, engine, run.context().stop());
     }
 
@@ -218,5 +157,65 @@ final class LitmusRun {
         Campaign campaign = new Campaign(vm, baseVm, run.features(), Patch.NONE);
         Kernels kernels = new Kernels(run.features(), Patch.NONE, runner.image(), base == null ? null : base.image());
         return run.target().search().engine(campaign, kernels, run.context());
+    }
+
+    /**
+     * If the test has found a new bug, adds the kernel log to its result.
+     *
+     * @param earlierResultCount how many results the summary had before this test
+     */
+    private void addKernelLogToNewBug(int earlierResultCount) {
+        Bug bug = triage.firstNewBug();
+        if (bug == null || triage.hasPossibleSecurityBug() || run.context().stop().shouldStop()) {
+            return;
+        }
+        List<TestResult> results = run.summary().tests();
+        for (int i = earlierResultCount; i < results.size(); i++) {
+            if (results.get(i).name().equals(FailureReporter.baseFileName(bug.finding()))) {
+                results.set(i, debugger.withKernelLog(results.get(i), bug));
+            }
+        }
+    }
+
+    /**
+     * Receives the results of one kernel's sweep, and shows its progress. Only the failures of the kernel under test
+     * are judged. The failures of the base are just recorded, since the judge runs the base itself when it needs to.
+     */
+    private final class SweepListener implements Sweep.Listener {
+        private final boolean watchesBase;
+
+        SweepListener(boolean watchesBase) {
+            this.watchesBase = watchesBase;
+        }
+
+        @Override
+        public void take(JobResult result) {
+            if (watchesBase) {
+                for (JobResult.Failed failed : result.failures()) {
+                    triage.addFailureOfBase(
+                            new Finding(failed.program(), failed.ours().get(0)));
+                }
+            } else {
+                triage.judge(test.name(), result.failures());
+            }
+        }
+
+        @Override
+        public void at(String activity, long done, long total) {
+            run.context()
+                    .progress()
+                    .at(test.fileName() + (watchesBase ? " on the base, " : ", ") + activity, done, total);
+        }
+
+        /** Whether the sweep should stop, because a new bug was found or the user has interrupted the run. */
+        @Override
+        public boolean shouldStop() {
+            return triage.hasEndedEarly();
+        }
+
+        @Override
+        public boolean interrupted() {
+            return run.context().stop().shouldStop();
+        }
     }
 }

@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A bug is <em>known</em> if the base or a list of known bugs has it too, <em>new</em> if the judge has confirmed
  * that it is not known, and otherwise <em>unconfirmed</em>.
  */
-final class Triage  {
+final class Triage {
 
     private final KernelRun run;
     private final RunContext context;

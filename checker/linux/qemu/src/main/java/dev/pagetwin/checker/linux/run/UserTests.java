@@ -106,21 +106,21 @@ public record UserTests(
     }
 
     /**
-     * Runs the litmus tests, and then the programs. {@code built} is null for a kernel image. The tests take
+     * Runs the litmus tests, and then the programs. {@code treeContext} is null for a kernel image. The tests take
      * {@code progressShare} of the remaining progress.
      */
-    public void run(KernelRun run, @Nullable TreeContext built, double progressShare) {
-        Debugger debugger = new Debugger(run, DebugRequest.NONE, built == null ? null : built.kernels());
+    public void run(KernelRun run, @Nullable TreeContext treeContext, double progressShare) {
+        Debugger debugger = new Debugger(run, DebugRequest.NONE, treeContext == null ? null : treeContext.kernels());
         for (int i = 0; i < litmus.size() && !run.context().stop().shouldStop(); i++) {
             int testsLeft = litmus.size() - i;
-            new LitmusRun(run, built, debugger, litmus.get(i)).run(exhaustive, progressShare / testsLeft);
+            new LitmusRun(run, treeContext, debugger, litmus.get(i)).run(exhaustive, progressShare / testsLeft);
         }
-        if (built != null && !compiled.isEmpty()) {
-            String config = Directories.text(built.kernels().patched().config());
+        if (treeContext != null && !compiled.isEmpty()) {
+            String config = Directories.text(treeContext.kernels().patched().config());
             ProgramReport.addressSpaceLimit(config)
                     .ifPresent(note -> run.summary().line(Topic.NOTE, note));
         }
-        BitSet ranOnBase = built == null ? new BitSet() : built.ranOnBase();
+        BitSet ranOnBase = treeContext == null ? new BitSet() : treeContext.ranOnBase();
         for (int i = 0; i < compiled.size() && !run.context().stop().shouldStop(); i++) {
             BitSet baseInstructions = compiled.get(i).run(run);
             ranOnBase.or(baseInstructions);
@@ -130,8 +130,8 @@ public record UserTests(
     /**
      * Runs these tests, and then {@code search}. With {@code --fail-fast}, the search is skipped if a test has failed.
      */
-    public void runThenSearch(KernelRun run, @Nullable TreeContext built, Runnable search) {
-        run(run, built, SHARE_BEFORE_SEARCH);
+    public void runThenSearch(KernelRun run, @Nullable TreeContext treeContext, Runnable search) {
+        run(run, treeContext, SHARE_BEFORE_SEARCH);
         if (run.target().failFast() && run.summary().tests().stream().anyMatch(run.context()::fails)) {
             run.summary().line(Topic.SKIPPED, "the search, because of --fail-fast");
         } else {

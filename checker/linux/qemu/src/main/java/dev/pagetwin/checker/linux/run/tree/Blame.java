@@ -1,13 +1,9 @@
 package dev.pagetwin.checker.linux.run.tree;
 
-import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
-import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.PatchReport;
 import dev.pagetwin.checker.linux.report.Topic;
@@ -15,11 +11,9 @@ import dev.pagetwin.checker.linux.run.FailurePages;
 import dev.pagetwin.checker.linux.run.KernelRun;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
-import dev.pagetwin.checker.linux.series.kbuild.program.ProgramBuilder;
 import dev.pagetwin.checker.linux.series.patch.Bisection;
 import dev.pagetwin.checker.linux.series.patch.Bisection.Hint;
 import dev.pagetwin.checker.linux.series.patch.Culprit;
-import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.triage.repro.Reproducers;
 import dev.pagetwin.checker.linux.triage.timeline.StateTable;
 import dev.pagetwin.checker.linux.verdict.FailureEvidence.FailureWithoutBase;
@@ -31,7 +25,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -75,10 +68,10 @@ final class Blame {
     List<TestResult> explain(@Nullable KernelRun run) {
         List<TestResult> results = new ArrayList<>();
         if (run != null) {
-            for (TestResult difference : pair.featureDifferences(run.features())) {
+            for (TestResult difference : new FeatureComparison(pair).differences(run.features())) {
                 // A difference that passes is a feature that the series adds.
                 if (difference.verdict() == Verdict.PASS) {
-                    pair.session().summary().line(Topic.NEW, difference.name() + " " + difference.message());
+                    session.summary().line(Topic.NEW, difference.name() + " " + difference.message());
                     continue;
                 }
                 results.add(explainFeature(difference, run.features()));
@@ -121,10 +114,10 @@ final class Blame {
         if (finding == null) {
             return withChangedLine(test);
         }
-        boolean firstOfItsTitle = bisectedTitles.add(finding.failure().title());
+        boolean isFirstOfItsTitle = bisectedTitles.add(finding.failure().title());
         // A failure with a title that was seen before is bisected only if it has its own counterexample file, since
         // each file gets a report that names the patch.
-        return firstOfItsTitle || test.counterexample() != null
+        return isFirstOfItsTitle || test.counterexample() != null
                 ? explainProgram(test, finding, run, base)
                 : withChangedLine(test);
     }
@@ -133,28 +126,39 @@ final class Blame {
     private TestResult explainProgram(TestResult test, Finding finding, KernelRun run, BaseKernel base) {
         Path file = test.counterexample();
         KernelCex cex = run.failureReporter().cex(withSourceLines(finding), file == null ? Path.of(test.name()) : file);
-        CoverageReport changedCodeOfLastProgram = changedCodeOf(finding::coverageOn, base);
-        CoverageReport changedCodeOfEarlierPrograms = changedCodeOf(finding::earlierCoverageOn, base);
+        FailingProgramRuns reruns = new FailingProgramRuns(pair, base);
+        CoverageReport changedCodeOfLastProgram = reruns.changedLinesOf(finding::coverageOn);
+        CoverageReport changedCodeOfEarlierPrograms = reruns.changedLinesOf(finding::earlierCoverageOn);
         // Some failures need earlier programs in the same boot. If the failing program runs no changed code, then an
         // earlier program has caused the damage.
         boolean blamesEarlier =
                 !finding.earlier().isEmpty() && changedCodeOfLastProgram.functionsThatRan().isEmpty();
         PatchReport.CodeThatRan ran = new PatchReport.CodeThatRan(
                 changedCodeOfEarlierPrograms, changedCodeOfLastProgram, blamesEarlier ? changedCodeOfEarlierPrograms : changedCodeOfLastProgram);
-        TestResult withPage = new FailurePages(run).withHtmlReport(test, finding, cex);
+        TestResult withHtml = new FailurePages(run).withHtmlReport(test, finding, cex);
         StateTable pages = new FailurePages(run).table(finding);
         // The reproducer is tested on this session's guests, which are shut down by the time that bisection has found
         // the patch.
-        Reproducers.Reproducer reproducer = file == null ? null : makeReproducer(cex, run, base);
+        Reproducers.Reproducer reproducer = file == null ? null : reruns.makeReproducer(cex, run);
         // Tells the bisection which patches have code that the failure runs.
         Hint hint = new Hint(
                 ran.suspect().patchesThatRan(session.series()),
                 blamesEarlier ? "in an earlier program" : "in this program");
         return bisectLater(
-                withPage,
+                withHtml,
                 Symptom.ofFailure(finding),
                 hint,
                 (result, culprit) -> patchReport.explain(result, cex, pages, reproducer, ran, culprit));
+    }
+
+    /** Adds source files and lines to the kernel stacks of a failure. */
+    private Finding withSourceLines(Finding finding) {
+        Failure failure = finding.failure();
+        String detail = session.kernels().stacks().withSourceLines(failure.detail());
+        String raceStacks = session.kernels().stacks().withSourceLines(String.join("\n", failure.raceStacks()));
+        Failure symbolized =
+                failure.withDetail(detail).withRaceStacks(raceStacks.lines().toList());
+        return new Finding(finding.earlier(), finding.program(), symbolized);
     }
 
     /**
@@ -169,52 +173,11 @@ final class Blame {
         return test;
     }
 
-    /**
-     * Returns the changed lines that some programs run. The added lines are measured on the patched kernel, and the
-     * deleted lines on the base.
-     *
-     * @param programs runs the programs on a kernel, and returns the instructions that they executed
-     */
-    private CoverageReport changedCodeOf(Function<Runner, BitSet> programs, BaseKernel base) {
-        CoverageReport added = pair.coverage().measureLinesOnly(instructionsOf(programs, pair.patched()));
-        return base.deletedLines().isEmpty()
-                ? added
-                : base.deletedLines().mergeInto(added, instructionsOf(programs, base.runner()));
-    }
-
-    /** Returns the instructions that the programs run on one kernel, or none if its guest fails. */
-    private static BitSet instructionsOf(Function<Runner, BitSet> programs, Runner runner) {
-        try {
-            return programs.apply(runner);
-        } catch (GuestException | Runner.Crash e) {
-            return new BitSet();
-        }
-    }
-
     /** Gives a new failure the location of a changed line, unless it already points into a user's test file. */
     private TestResult withChangedLine(TestResult test) {
-        boolean inUsersTest = test.location() != null && test.counterexample() == null;
-        return test.isNewFailure() && !inUsersTest
+        boolean pointsIntoUsersTest = test.location() != null && test.counterexample() == null;
+        return test.isNewFailure() && !pointsIntoUsersTest
                 ? PatchReport.atLine(test, "Divergence", coverage, /* suspect= */ hunk -> true)
                 : test;
-    }
-
-    /** Adds source files and lines to the kernel stacks of a failure. */
-    private Finding withSourceLines(Finding finding) {
-        Failure failure = finding.failure();
-        String detail = session.kernels().stacks().withSourceLines(failure.detail());
-        String raceStacks = session.kernels().stacks().withSourceLines(String.join("\n", failure.raceStacks()));
-        Failure symbolized =
-                failure.withDetail(detail).withRaceStacks(raceStacks.lines().toList());
-        return new Finding(finding.earlier(), finding.program(), symbolized);
-    }
-
-    /** Makes a C program that shows a failure, and tests it on both kernels. */
-    private Reproducers.Reproducer makeReproducer(KernelCex cex, KernelRun run, BaseKernel base) {
-        RunContext context = session.context();
-        ProgramBuilder builder = new ProgramBuilder(
-                session.kernels().target().setup(), /* linux= */ null, Overlay.NONE, context.progress());
-        Path workDirectory = Directories.parent(base.vm().initramfs());
-        return new Reproducers(builder, workDirectory, context.stop()).of(cex, run.runner(), base.runner());
     }
 }

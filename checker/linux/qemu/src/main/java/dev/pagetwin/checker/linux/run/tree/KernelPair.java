@@ -4,12 +4,8 @@ import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
-import dev.pagetwin.checker.linux.guest.calls.Feature;
-import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
-import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.run.ChangeResults;
 import dev.pagetwin.checker.linux.run.Guests;
 import dev.pagetwin.checker.linux.run.KernelRun;
@@ -19,9 +15,7 @@ import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.series.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
-import dev.pagetwin.checker.linux.verdict.ComparisonEvidence;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.IncompleteComparison;
-import dev.pagetwin.checker.linux.verdict.Evidence;
 import dev.pagetwin.checker.linux.verdict.ExtentEvidence.OnlySkips;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.util.ArrayList;
@@ -171,34 +165,6 @@ record KernelPair(
     /** The features of the base. Without a base, returns {@code patchedFeatures}. */
     Capabilities baseFeatures(Capabilities patchedFeatures) {
         return base == null ? patchedFeatures : base.features(patchedFeatures, session.summary());
-    }
-
-    /** A result for each feature in which the two kernels differ. */
-    List<TestResult> featureDifferences(Capabilities patchedFeatures) {
-        List<TestResult> results = new ArrayList<>();
-        for (Evidence difference : ComparisonEvidence.ofFeatures(baseFeatures(patchedFeatures), patchedFeatures)) {
-            if (difference instanceof ComparisonEvidence.GainedFeature gained
-                    && !probeCompletes(gained.feature(), patchedFeatures)) {
-                continue;
-            }
-            results.add(VerdictTable.judge(difference));
-        }
-        return List.copyOf(results);
-    }
-
-    /**
-     * Whether the patched kernel really has a feature that seems new. The probe, a small program that uses the feature,
-     * must run to its end and pass.
-     */
-    private boolean probeCompletes(Feature feature, Capabilities patchedFeatures) {
-        try (Runner prober = new Runner(patched.image())) {
-            // Release the booted guests, so that the new runner can reuse them.
-            patched.close();
-            return FeatureProbe.completes(prober, patchedFeatures, feature);
-        } catch (GuestException | Runner.Crash e) {
-            session.summary().line(Topic.NOTE, "cannot tell whether " + feature + " is new: " + e.getMessage());
-            return false;
-        }
     }
 
     /** What the user's tests need to know of these kernels. */

@@ -34,7 +34,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * quickly. Once the series has been built, later changes of the tree are ignored.
  */
 final class OpenSeries implements OpenKernel {
-    /** The message for a PASS, in a report that has failures and so cannot pass. */
+    /**
+     * A report takes a message for the case of a PASS. This stands in for it where the report is known to have
+     * failures.
+     */
     private static final String NO_PASS_MESSAGE = "";
 
     private final LinuxTarget target;
@@ -150,24 +153,6 @@ final class OpenSeries implements OpenKernel {
                 + "; the kernel check goes on";
     }
 
-    /** Returns a {@link LinuxRun} on the kernels. They are built first, unless an earlier command has built them. */
-    private LinuxRun prepareRun(
-            Series series, List<TestResult> modelFailures, RunContext context, KernelSummary summary) {
-        BuiltSeries built = kernels;
-        if (built == null) {
-            built = build(series, context);
-        }
-        summary.addNotes(buildNotes);
-        return new LinuxRun(Session.first(built, context, summary), guests, modelFailures);
-    }
-
-    /** Turns a failure to fetch or set up the tools into the exception that ends the command. */
-    private static RuntimeException asCommandError(SetupException e, RunContext context) {
-        return context.stop().shouldStop()
-                ? new Unsupported("INCONCLUSIVE: interrupted during setup")
-                : new BadInput(String.valueOf(e.getMessage()));
-    }
-
     /** Checks that the host is suitable, and reads the patches. They may come from standard input. */
     private Series readSeries() {
         target.setup().checkHost();
@@ -192,6 +177,17 @@ final class OpenSeries implements OpenKernel {
         return new ProgramBuilder(target.setup(), target.request().tree(), version, context.progress());
     }
 
+    /** Returns a {@link LinuxRun} on the kernels. They are built first, unless an earlier command has built them. */
+    private LinuxRun prepareRun(
+            Series series, List<TestResult> modelFailures, RunContext context, KernelSummary summary) {
+        BuiltSeries built = kernels;
+        if (built == null) {
+            built = build(series, context);
+        }
+        summary.addNotes(buildNotes);
+        return new LinuxRun(Session.first(built, context, summary), guests, modelFailures);
+    }
+
     /** Builds the kernels, and stores them in {@link #kernels}. The builder is closed only if the build fails. */
     private BuiltSeries build(Series series, RunContext context) {
         KernelBuilder builder = target.builder(context);
@@ -204,6 +200,13 @@ final class OpenSeries implements OpenKernel {
             builder.close();
             throw e;
         }
+    }
+
+    /** Turns a failure to fetch or set up the tools into the exception that ends the command. */
+    private static RuntimeException asCommandError(SetupException e, RunContext context) {
+        return context.stop().shouldStop()
+                ? new Unsupported("INCONCLUSIVE: interrupted during setup")
+                : new BadInput(String.valueOf(e.getMessage()));
     }
 
     @Override

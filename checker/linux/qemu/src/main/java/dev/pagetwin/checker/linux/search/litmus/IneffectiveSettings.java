@@ -36,7 +36,7 @@ public final class IneffectiveSettings {
      */
     public static List<String> warningsFor(Litmus test, Column results, Runner runner) {
         boolean namesSwap = test.namesSwap();
-        Map<String, List<Litmus.Case>> casesByStatement = new LinkedHashMap<>();
+        Map<String, List<Litmus.Case>> casesByWarning = new LinkedHashMap<>();
         Collection<List<Litmus.Case>> families = Litmus.families(test.cases());
         for (List<Litmus.Case> family : families) {
             Litmus.Case testCase = family.get(0);
@@ -46,19 +46,19 @@ public final class IneffectiveSettings {
                 Set<Program> programs = new LinkedHashSet<>();
                 family.forEach(choice -> programs.addAll(sampleRuns(choice, results)));
                 ineffectiveInEveryRun(programs, namesSwap, runner).forEach((setting, reason) -> {
-                    String statement = describe(setting, reason, testCase, namesSwap);
-                    casesByStatement
-                            .computeIfAbsent(statement, absent -> new ArrayList<>())
+                    String warning = describe(setting, reason, testCase, namesSwap);
+                    casesByWarning
+                            .computeIfAbsent(warning, absent -> new ArrayList<>())
                             .add(testCase);
                 });
             }
         }
-        List<String> statements = new ArrayList<>();
-        casesByStatement.forEach((statement, cases) -> {
+        List<String> warnings = new ArrayList<>();
+        casesByWarning.forEach((warning, cases) -> {
             boolean appliesToAllCases = cases.size() == families.size();
-            statements.add(appliesToAllCases ? statement : "for " + test.describeValues(cases) + ", " + statement);
+            warnings.add(appliesToAllCases ? warning : "for " + test.describeValues(cases) + ", " + warning);
         });
-        return statements;
+        return warnings;
     }
 
     /**
@@ -89,7 +89,7 @@ public final class IneffectiveSettings {
 
     /** Returns the settings that were ineffective in each of the programs, with the reasons from the first. */
     private static Map<Arg, String> ineffectiveInEveryRun(Set<Program> programs, boolean namesSwap, Runner runner) {
-        // The intersection over the programs so far; null before the first program.
+        // The settings that were ineffective in all programs so far; null before the first program.
         Map<Arg, String> ineffectiveSoFar = null;
         for (Program program : programs) {
             Map<Arg, String> ineffective = new SettingEffects(program).findIneffective(namesSwap, runner);

@@ -60,10 +60,10 @@ final class LitmusSource implements Source {
                     "instructions include slab debugging, which makes each allocation cost more; --append slub_debug=- turns it off, and the check for slab leaks with it");
         }
         boolean sweepsFailNth = testCase.injected() != Program.NO_CALL;
-        if (!sweepsFailNth) {
-            addProgram(testCase, testCase.program());
-        } else {
+        if (sweepsFailNth) {
             queue.addPreparation(testCase, new InjectionCount(testCase.program(), testCase.injected()));
+        } else {
+            addProgram(testCase, testCase.program());
         }
     }
 
@@ -139,8 +139,8 @@ final class LitmusSource implements Source {
      */
     private void learnInjections(Litmus.Case testCase, InjectionCount job, JobResult result) {
         queue.finishPreparation();
-        // Only the coverage of this job is kept. Later jobs cannot be relied on to report the same code: if results are
-        // saved in a Journal, each instruction is reported only by the first job that ran it.
+        // Keep the coverage of this job, although its other results are dropped. With a Journal, each instruction is
+        // reported only by the first job that ran it, so no later job would report this code again.
         results.coverage().or(result.coverage());
         long injected = result.statistics().get(Counter.INJECTED);
         if (result.statistics().sum(CounterGroup.NO_OUTCOME) > 0) {

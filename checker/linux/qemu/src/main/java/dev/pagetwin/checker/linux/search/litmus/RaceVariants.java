@@ -72,6 +72,7 @@ final class RaceVariants {
         List<Integer> writtenIndexes =
                 new ArrayList<>(IntStream.range(0, calls.size()).boxed().toList());
         if (preemptedCall > 0) {
+            // Move the first call behind its victim, and let the victim begin the race.
             Call preempting = calls.remove(first).with(Arg.RACE, 0).with(Arg.DELAY, 0);
             int victim = first + preemptedCall - 1;
             calls.set(
@@ -82,9 +83,11 @@ final class RaceVariants {
         }
         calls.add(first, drainLruBatches(written, calls.get(first).mm(), kernel));
         writtenIndexes.add(first, Program.NO_CALL);
+        // A program with a race begins with the calls that create the second thread.
         int addedCalls = written.uses(Arg.RACE) ? Race.FIRST_RACE.size() : 0;
         Program program = Variant.runnable(
                 new Program(written.setup().with(Arg.CPUS, cpus), Race.FIRST_RACE.subList(0, addedCalls)).then(calls));
+        // For each call as written, its number in the new program, counted from 1.
         List<Integer> callNumbers = IntStream.range(0, written.calls().size())
                 .mapToObj(i -> addedCalls + writtenIndexes.indexOf(i) + 1)
                 .toList();
@@ -92,8 +95,9 @@ final class RaceVariants {
     }
 
     /**
-     * A call that drains the LRU batches, whose pages reclaim and migration do not see. move_pages() drains them even
-     * for a hole.
+     * Returns a call that drains the LRU batches, since reclaim and migration do not see the pages in them. If possible
+     * this is move_pages() on an unused page, which drains them even for a hole. Otherwise it is a read of the
+     * counters.
      */
     private static Call drainLruBatches(Program program, int mm, Capabilities kernel) {
         int lastPage = program.setup().get(Arg.PAGES) - 1;

@@ -4,7 +4,6 @@ import dev.pagetwin.checker.linux.guest.observe.KernelAnswer;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Outcome;
-import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -14,7 +13,6 @@ import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.NamedFacts;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.syscall.Arg;
-import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.BitSet;
 import java.util.List;
@@ -22,7 +20,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The job that runs one variant of a litmus case, and records the outcome of each run. With {@code delays}, it runs the
@@ -42,10 +39,11 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
                 ? List.of(variant.program())
                 : delays.stream().map(variant::withDelay).toList();
         BitSet executed = new BitSet();
+        LitmusRunCounter counter = new LitmusRunCounter(worker, variant, /* sweepsDelay= */ !delays.isEmpty());
         for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {
             Outcome outcome = execute(worker, programs.get(i));
             worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
-            countRun(worker, outcome.trace());
+            counter.countRun( outcome.trace());
             Program programWithOutcome = programs.get(i);
             if (outcome.failure() == null && outcome.abandoned() == null && needsSettledRun(programWithOutcome)) {
                 programWithOutcome =
@@ -54,7 +52,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
                 worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
             }
             addAnswer(worker, programWithOutcome, outcome, executed);
-            noteIndirectResults(worker, programWithOutcome, outcome.trace());
+            counter.noteIndirectResults( programWithOutcome, outcome.trace());
             // A stalled guest costs seconds, and the user is told only when the job ends. So end it at once.
             if (outcome.trace().end() == Trace.End.STALLED
                     || worker.result().failures().size() >= MAX_FAILURES) {
@@ -62,17 +60,6 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
                 return;
             }
         }
-    }
-
-    /**
-     * Whether the outcome must come from a second run, with {@link Arg#SETTLED}, which leaves no I/O or LRU batch
-     * pending after a call. The first run leaves that work pending, since a bug may depend on it. Tests with a race, a
-     * kill or slow I/O are about timing, so they have only the first run. The decision must not depend on what a test
-     * shows or measures.
-     */
-    private boolean needsSettledRun(Program program) {
-        return variant.hasOutcome()
-                && Stream.of(Arg.RACE, Arg.KILL, Arg.SLOW_IO, Arg.SETTLED).noneMatch(program::uses);
     }
 
     private Outcome execute(Worker worker, Program program) {
@@ -84,6 +71,17 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         // Check for a regression against the kernel without the patch.
         worker.compare(outcome);
         return outcome;
+    }
+
+    /**
+     * Whether the outcome must come from a second run, with {@link Arg#SETTLED}, which leaves no I/O or LRU batch
+     * pending after a call. The first run leaves that work pending, since a bug may depend on it. Tests with a race, a
+     * kill or slow I/O are about timing, so they have only the first run. The decision must not depend on what a test
+     * shows or measures.
+     */
+    private boolean needsSettledRun(Program program) {
+        return variant.hasOutcome()
+                && Stream.of(Arg.RACE, Arg.KILL, Arg.SLOW_IO, Arg.SETTLED).noneMatch(program::uses);
     }
 
     /**
@@ -119,21 +117,6 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         }
     }
 
-    /** Notes each result of the setup and of the test's own calls that did not come from one ordinary system call. */
-    private void noteIndirectResults(Worker worker, Program program, Trace trace) {
-        noteIndirectResults(worker, program.setup(), trace.completion(0));
-        for (int number : variant.numbers()) {
-            noteIndirectResults(worker, program.calls().get(number - 1), trace.completion(number));
-        }
-    }
-
-    private static void noteIndirectResults(Worker worker, Call call, Trace.@Nullable Completion completion) {
-        String note = completion == null ? null : completion.describeDetours(call.type());
-        if (note != null) {
-            worker.count(CounterGroup.NOTED_ANSWER, note, 1);
-        }
-    }
-
     /** Returns the facts of each page that the call with this number has observed. */
     private List<Map<String, String>> factsOfPages(Worker worker, Program program, Trace trace, int number) {
         Set<String> named = facts.named().stream()
@@ -147,30 +130,5 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
     /** Returns the kernel code that ran from the preempted call on, or in all calls if none is preempted. */
     private Code codeOfCalls(Trace trace) {
         return trace.code(variant.preempted() + 1, variant.program().calls().size());
-    }
-
-    private void countRun(Worker worker, Trace trace) {
-        worker.count(Counter.LITMUS_RUNS, 1);
-        for (int number : variant.numbers()) {
-            Trace.Completion completion = trace.completion(number);
-            if (completion != null && completion.injected()) {
-                worker.count(Counter.INJECTED, 1);
-            }
-            boolean beginsRace = variant.program().calls().get(number - 1).has(Arg.RACE);
-            // In a sweep, only the race whose delay varies counts as a schedule.
-            if (beginsRace && (delays.isEmpty() || number == variant.preempted() + 1)) {
-                countSchedule(worker, completion, trace.completion(number + 1));
-            }
-        }
-    }
-
-    private void countSchedule(Worker worker, Trace.@Nullable Completion first, Trace.@Nullable Completion second) {
-        worker.count(Counter.SCHEDULES, 1);
-        if (variant.program().setup().get(Arg.CPUS) > 1) {
-            worker.count(Counter.ON_TWO_CPUS, 1);
-        }
-        if (first != null && second != null && first.overlaps(second)) {
-            worker.count(Counter.OVERLAPPED, 1);
-        }
     }
 }

@@ -52,6 +52,11 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
         if (withSlot.isEmpty() || runs.program().setup().has(Arg.CPUS)) {
             return;
         }
+        readSlotsInSuitableVm(withSlot);
+    }
+
+    /** Reads the slots in a VM whose plugin can read the kernel's state. Does nothing if this kernel has no such VM. */
+    private void readSlotsInSuitableVm(List<ObservedPage> withSlot) {
         Runner usualRunner = runs.worker().tested().runner();
         // Get an image of the same kernel for VMs in which the plugin reads the kernel's state. The plugin must know
         // the layout of the kernel's structures; if the image has no layout, it is taken from the kernel's BTF.
@@ -67,36 +72,6 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
                 readSlotsWithPlugin(withSlot, reading);
             }
         }
-    }
-
-    /**
-     * Whether a page may be a swapped-out page of shmem. Its swap entry is then in the page cache, where the plugin
-     * does not look.
-     */
-    private boolean mayBeSwappedShmem(ObservedPage page) {
-        // The program's file is shmem unless the setup asks for a file on a disk or for hugetlb.
-        boolean fileIsShmem = !runs.program().setup().has(Arg.FILE) && !runs.program().setup().has(Arg.HUGETLB);
-        boolean inPageCache =
-                page.state().has("resident") && Answer.NO.equals(factsOf(page).get("swapcache"));
-        return fileIsShmem && page.mayBeOnlyInFile() && !inPageCache && mayHaveReclaimedFile();
-    }
-
-    /**
-     * Whether the file's pages may have been reclaimed before the observation. That is possible if:
-     *
-     * <ul>
-     *   <li>the program has a memory limit; or
-     *   <li>it asks for a larger guest, as it does for hibernation; or
-     *   <li>after its first use of the file, it makes a call such as reclaim, whose effect a process cannot see.
-     * </ul>
-     */
-    private boolean mayHaveReclaimedFile() {
-        // An "invisible" call leaves all data and VMAs as they are. That includes the calls that reclaim pages.
-        return runs.program().uses(Arg.LIMIT)
-                || runs.program().uses(Arg.RAM)
-                || runs.program().first(runs.observeNumber()).calls().stream()
-                        .dropWhile(call -> !SettingEffects.usesFile(call))
-                        .anyMatch(call -> call.type().invisible() && call.type() != CallType.OBSERVE);
     }
 
     /**
@@ -145,6 +120,36 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
                 }
             }
         }
+    }
+
+    /**
+     * Whether a page may be a swapped-out page of shmem. Its swap entry is then in the page cache, where the plugin
+     * does not look.
+     */
+    private boolean mayBeSwappedShmem(ObservedPage page) {
+        // The program's file is shmem unless the setup asks for a file on a disk or for hugetlb.
+        boolean fileIsShmem = !runs.program().setup().has(Arg.FILE) && !runs.program().setup().has(Arg.HUGETLB);
+        boolean inPageCache =
+                page.state().has("resident") && Answer.NO.equals(factsOf(page).get("swapcache"));
+        return fileIsShmem && page.mayBeOnlyInFile() && !inPageCache && mayHaveReclaimedFile();
+    }
+
+    /**
+     * Whether the file's pages may have been reclaimed before the observation. That is possible if:
+     *
+     * <ul>
+     *   <li>the program has a memory limit; or
+     *   <li>it asks for a larger guest, as it does for hibernation; or
+     *   <li>after its first use of the file, it makes a call such as reclaim, whose effect a process cannot see.
+     * </ul>
+     */
+    private boolean mayHaveReclaimedFile() {
+        // An "invisible" call leaves all data and VMAs as they are. That includes the calls that reclaim pages.
+        return runs.program().uses(Arg.LIMIT)
+                || runs.program().uses(Arg.RAM)
+                || runs.program().first(runs.observeNumber()).calls().stream()
+                        .dropWhile(call -> !SettingEffects.usesFile(call))
+                        .anyMatch(call -> call.type().invisible() && call.type() != CallType.OBSERVE);
     }
 
     private Map<String, String> factsOf(ObservedPage page) {

@@ -27,8 +27,9 @@ final class KernelCexParser {
     private static final List<String> PAGE_SIZES = List.of("4096", "16384", "65536");
 
     /**
-     * The field {@code value}, which describes a wrong read, such as {@code tag page=3 granule=0 found=0 allowed=5,7}.
-     * A granule is the 16 bytes that share one MTE tag. The limits on digits keep the numbers from overflowing.
+     * The field {@code value}, which describes a wrong read, such as {@code wrong_tags page=3 granule=0 found=0
+     * allowed=5,7}. A granule is the 16 bytes that share one MTE tag. The limits on digits keep the numbers from
+     * overflowing.
      */
     private static final Pattern MISMATCH = Pattern.compile(
             "(\\S+) page=(\\d{1,4}) granule=(\\d{1,3}) found=(-?\\d{1,18}) allowed=(-?\\d{1,18}(?:,-?\\d{1,18}){0,255})");
@@ -148,10 +149,10 @@ final class KernelCexParser {
             expect("|");
         }
         // The detail may end in a section with the stacks of racing calls.
-        int heading = detailLines.indexOf(Failure.RACE_SECTION);
-        String detail = String.join("\n", heading < 0 ? detailLines : detailLines.subList(0, heading));
+        int raceSectionIndex = detailLines.indexOf(Failure.RACE_SECTION);
+        String detail = String.join("\n", raceSectionIndex < 0 ? detailLines : detailLines.subList(0, raceSectionIndex));
         List<String> raceStacks =
-                heading < 0 ? List.of() : List.copyOf(detailLines.subList(heading + 1, detailLines.size()));
+                raceSectionIndex < 0 ? List.of() : List.copyOf(detailLines.subList(raceSectionIndex + 1, detailLines.size()));
         return new Failure(
                 parsedTitle.kind(),
                 parsedTitle.subject(),
@@ -171,15 +172,13 @@ final class KernelCexParser {
             throw new IllegalArgumentException(
                     "found " + text + ", expected KIND page=N granule=N found=N allowed=N");
         }
-        // Splitting at each " NAME=" gives the kind, the page, the granule, the value found, and the values
-        // allowed.
         String[] parts = text.split(" \\w+=");
-        return new Violation.Mismatch(
-                parseEnum(Violation.Kind.values(), parts[0]),
-                Arg.VA.parse(parts[1]),
-                Arg.GRANULE.parse(parts[2]),
-                Long.parseLong(parts[3]),
-                Stream.of(parts[4].split(",")).map(Long::valueOf).toList());
+        Violation.Kind kind = parseEnum(Violation.Kind.values(), parts[0]);
+        int page = Arg.VA.parse(parts[1]);
+        int granule = Arg.GRANULE.parse(parts[2]);
+        long found = Long.parseLong(parts[3]);
+        List<Long> allowed = Stream.of(parts[4].split(",")).map(Long::valueOf).toList();
+        return new Violation.Mismatch(kind, page, granule, found, allowed);
     }
 
     /** Reads a field whose value is a number from 0 to {@code max}. */
