@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 OR GPL-2.0-only */
 /*
  * wasm32 stubs for sparc's adi_64.c, used with the tree's asm/adi_64.h and
- * asm/mmu_64.h. Pages and ADI blocks are scaled down: see AdiInC. The blocks
- * of a page repeat the model's granules.
+ * asm/mmu_64.h. Pages and ADI blocks are scaled down: see AdiBlockTags.
+ * The blocks of a page repeat the model's granules.
  * Inline assembly becomes calls to pt_asm_*.
  */
 #ifndef PT_KERNEL_H

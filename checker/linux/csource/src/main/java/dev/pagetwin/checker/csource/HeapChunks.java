@@ -129,6 +129,10 @@ final class HeapChunks {
         return sizeAt[allocation];
     }
 
+    int chunkCount() {
+        return sizeAt.length;
+    }
+
     int liveAllocations() {
         return liveAllocations;
     }

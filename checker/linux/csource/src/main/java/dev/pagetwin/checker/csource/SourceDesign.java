@@ -115,6 +115,8 @@ public final class SourceDesign implements Design {
         }
     }
 
+    // ---- what the design can run on
+
     @Override
     public String name() {
         return name;
@@ -146,7 +148,7 @@ public final class SourceDesign implements Design {
             // The C code for ADI needs the same kind of machine as the Java design for ADI.
             return AdiDesign.POSTED.skipReason(bounds);
         }
-        // cont() is the number of PTEs in a contpte block. Without blocks, page table code alone has nothing to do.
+        // Without contpte blocks, page table code alone has nothing to do.
         boolean hasContpteBlocks = bounds.cont() > 1;
         return tagsCompiler != null || hasContpteBlocks ? null : "the design needs a machine with contpte blocks";
     }
@@ -208,6 +210,8 @@ public final class SourceDesign implements Design {
         return coverage.runWithoutCoverage(() -> PerSlotStoreInC.passesTrial(store));
     }
 
+    // ---- booting
+
     /**
      * Boots the Java reference with the C code plugged in. Each frame starts with nonzero ("stale") tags, which exposes
      * code that relies on the tags of a new frame being 0.
@@ -244,10 +248,12 @@ public final class SourceDesign implements Design {
         if (!reportsLeaks) {
             return new StoreInC(tagsCompiler).ignoringLeaks();
         }
-        // PerSlotStoreInC treats the saved tags of each slot as the whole state. It is used only once a search has
-        // called savesTagsBySlot() and got true. Until that call, the field is null.
-        return Boolean.TRUE.equals(savesTagsBySlot) ? new PerSlotStoreInC(tagsCompiler) : new StoreInC(tagsCompiler);
+        // PerSlotStoreInC has smaller snapshots, but is sound only after the test in savesTagsBySlot() has passed.
+        boolean isKnownToSaveBySlot = Boolean.TRUE.equals(savesTagsBySlot);
+        return isKnownToSaveBySlot ? new PerSlotStoreInC(tagsCompiler) : new StoreInC(tagsCompiler);
     }
+
+    // ---- comparison with the base
 
     /** The failures so far that also occur without the patch; null if there is no base. */
     public @Nullable InheritedFailures inheritedFailures() {
@@ -267,6 +273,8 @@ public final class SourceDesign implements Design {
         return inheritedFailures != null
                 && inheritedFailures.recordIfInherited(bounds, compare, failed.ops(), failed.failure());
     }
+
+    // ---- coverage and reports
 
     @Override
     public void runEnded(boolean passed) {

@@ -17,10 +17,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Runs the user's C code as the tag store, which keeps the MTE tags of swapped-out pages.
  *
  * <p>Each arch hook of the model, such as {@code arch_prepare_to_swap}, is forwarded to the C code through
- * {@link TagCalls}. {@code copy_highpage} and
- * {@code mte_sync_tags} are optional: if the files lack them, the Java versions run. If a C hook takes only one page,
- * this class calls it for each page of a large folio. The loop is recorded as a {@link Substitution}: work that
- * pagetwin did in place of the C code, which the report mentions.
+ * {@link TagCalls}. {@code copy_highpage} and {@code mte_sync_tags} are optional: if the files lack them, the Java
+ * versions run. If a C hook takes only one page, this class calls it for each page of a large folio. The loop is
+ * recorded as a {@link Substitution}: work that pagetwin did in place of the C code, which the report mentions.
  */
 class StoreInC extends Mte {
     private final SourceCompiler compiler;

@@ -20,8 +20,11 @@ import java.util.Set;
  * instructions, TLB flushes, and questions about the CPU. The handler of a void function returns 0.
  */
 final class TableImports {
-    /** The virtual page number that the C code sees for the model's page 0. The shift is for 4 KB pages. */
-    private static final int FIRST_USER_PAGE = 0x40000000 >> 12;
+    /** The C code has 4 KB pages. */
+    private static final int PAGE_SHIFT = 12;
+
+    /** The virtual page number that the C code sees for the model's page 0. */
+    private static final int FIRST_USER_PAGE = 0x40000000 >> PAGE_SHIFT;
 
     private final TablesInC tables;
     private final SourceCoverage coverage;

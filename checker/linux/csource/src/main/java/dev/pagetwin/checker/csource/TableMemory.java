@@ -11,7 +11,7 @@ import run.endive.wasm.types.MemoryLimits;
  * The memory of a sandbox in which the C code works directly on the model's page tables.
  *
  * <p>Addresses below {@link #FORWARDED_BASE} are ordinary WebAssembly memory. Each access at or above that address is
- * forwarded to an {@link ForwardedWords}, as a read or write of a 64-bit word, in program order. For page table code
+ * forwarded to a {@link ForwardedWords}, as a read or write of a 64-bit word, in program order. For page table code
  * these words are the model's PTEs. For the C code that saves MTE tags, they are the {@code struct page} array instead.
  */
 @SuppressWarnings("removal") // the interface still requires its deprecated methods
@@ -32,11 +32,11 @@ final class TableMemory implements Memory {
     }
 
     private final ByteArrayMemory ram;
-    private final ForwardedWords entries;
+    private final ForwardedWords forwardedWords;
 
-    TableMemory(MemoryLimits limits, ForwardedWords entries) {
+    TableMemory(MemoryLimits limits, ForwardedWords forwardedWords) {
         this.ram = new ByteArrayMemory(limits);
-        this.entries = entries;
+        this.forwardedWords = forwardedWords;
     }
 
     /** @throws Unsupported if an access of this size would span two words */
@@ -49,7 +49,7 @@ final class TableMemory implements Memory {
     /** Reads the forwarded word that has this address, shifted so that the addressed byte is the lowest. */
     private long readForwarded(int address, int bytes) {
         requireOneWord(address, bytes);
-        return entries.read(wordIndex(address)) >>> bitOffset(address);
+        return forwardedWords.read(wordIndex(address)) >>> bitOffset(address);
     }
 
     /** Writes the bits of {@code value} that {@code mask} selects. Only a partial write reads the old word. */
@@ -58,8 +58,8 @@ final class TableMemory implements Memory {
         int index = wordIndex(address);
         int shift = bitOffset(address);
         // The bits of the old word that lie outside the written bytes.
-        long keptBits = mask == WHOLE_WORD ? 0 : entries.read(index) & ~(mask << shift);
-        entries.write(index, keptBits | ((value & mask) << shift));
+        long keptBits = mask == WHOLE_WORD ? 0 : forwardedWords.read(index) & ~(mask << shift);
+        forwardedWords.write(index, keptBits | ((value & mask) << shift));
     }
 
     private static int wordIndex(int address) {

@@ -35,7 +35,12 @@ final class UserSources {
     /** Whether one of the user's files or headers has a trylock. */
     private boolean hasTrylock;
 
-    /** The parameters are those of {@link SourceCompiler}'s constructor. */
+    /**
+     * @param directory the build directory
+     * @param sourceFiles the kernel files and any new headers
+     * @param includes the user's headers, which add to the stubs
+     * @param trees the kernel trees to search, in order, for headers that the shim needs
+     */
     UserSources(
             Shim shim,
             Path directory,
@@ -59,13 +64,7 @@ final class UserSources {
         }
         includeDirectory.addShim(shim);
         for (String header : shim.treeHeaders()) {
-            Path from = trees.stream()
-                    .map(tree -> tree.resolve(header))
-                    .filter(Files::isReadable)
-                    .findFirst()
-                    .orElseThrow(() -> new SourceException(sourceFiles.get(0) + ": needs " + header
-                            + " from its kernel tree; name the tree with --tree"));
-            headerNames.put(from, header);
+            headerNames.put(findHeader(header, trees, sourceFiles.get(0)), header);
         }
         List<Path> compiled = new ArrayList<>(cFiles);
         compiled.addAll(headerNames.keySet());
@@ -80,6 +79,17 @@ final class UserSources {
             coverage.addBuildNote("the names from " + include.getFileName() + " are yours, not the kernel's");
         }
         headers.addAll(includeDirectory.writeUserIncludes(includes, headers));
+    }
+
+    /** Returns the header from the first tree that has it. {@code neededBy} is only for the error message. */
+    private static Path findHeader(String header, List<Path> trees, Path neededBy) throws SourceException {
+        for (Path tree : trees) {
+            if (Files.isReadable(tree.resolve(header))) {
+                return tree.resolve(header);
+            }
+        }
+        throw new SourceException(
+                neededBy + ": needs " + header + " from its kernel tree; name the tree with --tree");
     }
 
     IncludeDirectory includeDirectory() {

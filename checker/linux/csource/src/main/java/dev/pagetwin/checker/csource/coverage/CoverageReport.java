@@ -18,7 +18,7 @@ public final class CoverageReport {
     /** The model calls this function in the middle of a PTE update, as another CPU might. The notes say if it ran. */
     private static final String LOCKLESS_READER = "contpte_ptep_get_lockless";
 
-    private static final String NO_BATCH = "never called with a count above 1: ";
+    private static final String COUNT_NEVER_ABOVE_ONE = "never called with a count above 1: ";
 
     private final ProbeTable probes;
     private final Set<Integer> probesHit;
@@ -59,7 +59,7 @@ public final class CoverageReport {
         addListing(notes, "ran as another CPU's lockless reader: ", locklessReaders.map(ProbedFunction::label));
         notes.addAll(featureNotes);
         addListing(notes, "never called: ", uncalledFunctions().map(ProbedFunction::label));
-        addListing(notes, NO_BATCH, functionsWithoutBatch().map(ProbedFunction::label));
+        addListing(notes, COUNT_NEVER_ABOVE_ONE, functionsNeverCalledWithCountAboveOne().map(ProbedFunction::label));
         addListing(notes, "lines that never ran: ", linesNotRun(/* onlyChanged= */ false));
         notes.addAll(buildNotes);
         notes.add("long and pointers have 32 bits here, so a truncation of the kernel's 64 is not seen");
@@ -85,7 +85,7 @@ public final class CoverageReport {
             parts.add("left to the harness: " + Phrases.first(1, leftToHarness));
         }
         addShortListing(parts, "never called: ", namesOf(uncalled));
-        addShortListing(parts, NO_BATCH, namesOf(functionsWithoutBatch()));
+        addShortListing(parts, COUNT_NEVER_ABOVE_ONE, namesOf(functionsNeverCalledWithCountAboveOne()));
         addShortListing(parts, "lines that never ran: ", linesNotRun(/* onlyChanged= */ false));
         return parts;
     }
@@ -93,7 +93,7 @@ public final class CoverageReport {
     /** Why the patch is not fully tested; empty if every block that it changes ran. */
     public List<String> untested() {
         Stream<ProbedFunction> neverCalled = uncalledFunctions().filter(ProbedFunction::isChanged);
-        Stream<ProbedFunction> neverBatched = functionsWithoutBatch().filter(ProbedFunction::changesUseOfCount);
+        Stream<ProbedFunction> countNeverAboveOne = functionsNeverCalledWithCountAboveOne().filter(ProbedFunction::changesUseOfCount);
         Stream<String> notCompiled =
                 changes.stream().filter(change -> !isCompiled(change)).map(PatchedSources.Change::name);
         Stream<String> invisible = changes.stream().filter(this::isCompiled).flatMap(InvisibleChanges::describe);
@@ -101,7 +101,7 @@ public final class CoverageReport {
         List<String> reasons = new ArrayList<>();
         addListing(reasons, "changed by the patch but never called: ", neverCalled.map(ProbedFunction::label));
         addListing(reasons, "changed by the patch but never ran: ", linesNotRun(/* onlyChanged= */ true));
-        addListing(reasons, "changed by the patch but " + NO_BATCH, neverBatched.map(ProbedFunction::label));
+        addListing(reasons, "changed by the patch but " + COUNT_NEVER_ABOVE_ONE, countNeverAboveOne.map(ProbedFunction::label));
         addListing(reasons, "changed by the patch but not compiled: ", notCompiled);
         addListing(reasons, "changed by the patch but never used: ", unusedChangedDefinitions());
         addListing(reasons, "changed by the patch, but the model cannot see the effect: ", invisible);
@@ -136,10 +136,11 @@ public final class CoverageReport {
     }
 
     /** The functions that take a count and were called, but never with a count above 1. */
-    private Stream<ProbedFunction> functionsWithoutBatch() {
+    private Stream<ProbedFunction> functionsNeverCalledWithCountAboveOne() {
         return reportedFunctions()
-                .filter(probed ->
-                        probed.countParameter() != null && wasCalled(probed) && !probesHit.contains(probed.batchProbe()));
+                .filter(probed -> probed.countParameter() != null)
+                .filter(this::wasCalled)
+                .filter(probed -> !probesHit.contains(probed.batchProbe()));
     }
 
     /**
@@ -147,18 +148,18 @@ public final class CoverageReport {
      * {@code mteswap.c:57-59}.
      */
     private Stream<String> linesNotRun(boolean onlyChanged) {
-        List<String> places = new ArrayList<>();
+        List<String> ranges = new ArrayList<>();
         for (ProbedFunction probed : reportedFunctions().filter(this::wasCalled).toList()) {
             // Block 0 is the function's entry, which has run.
             for (int block = 1; block < probed.blocks().size(); block++) {
                 boolean ran = probesHit.contains(probed.probeOfBlock(block));
                 if (!ran && (!onlyChanged || probed.changedBlocks().get(block))) {
-                    places.add(probed.file().getFileName() + ":"
+                    ranges.add(probed.file().getFileName() + ":"
                             + probed.blocks().get(block).lineRange());
                 }
             }
         }
-        return places.stream();
+        return ranges.stream();
     }
 
     /** The calls that ran but have no effect in the model, such as barriers and cache flushes. */
@@ -171,18 +172,18 @@ public final class CoverageReport {
      * ({@link Unit#structural}) are added too.
      */
     private List<String> tokensThatRan() {
-        List<String> words = new ArrayList<>();
+        List<String> tokens = new ArrayList<>();
         for (ProbedFunction probed : probes.functions().toList()) {
             for (int i = 0; i < probed.blocks().size(); i++) {
                 if (probesHit.contains(probed.probeOfBlock(i))) {
-                    words.addAll(probed.blocks().get(i).tokens());
+                    tokens.addAll(probed.blocks().get(i).tokens());
                 }
             }
             if (wasCalled(probed)) {
-                probed.function().body().stream().filter(Unit::structural).forEach(unit -> words.addAll(unit.words()));
+                probed.function().body().stream().filter(Unit::structural).forEach(unit -> tokens.addAll(unit.words()));
             }
         }
-        return words;
+        return tokens;
     }
 
     private static Stream<String> namesOf(Stream<ProbedFunction> functions) {

@@ -1,0 +1,209 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.csource.wasm.Trap;
+import dev.pagetwin.checker.model.guard.LostMemory;
+import java.util.Arrays;
+import run.endive.runtime.Memory;
+
+/**
+ * Takes and restores the snapshots of a {@link Heap}. A snapshot holds the C code's global variables and allocations.
+ *
+ * <p>{@link #save} works like a copying garbage collector:
+ *
+ * <ol>
+ *   <li>It records each 32-bit word of the global variables that has changed since boot.
+ *   <li>A word that points into an allocation counts as a pointer. That allocation is queued and gets the next free
+ *       address of a compacted heap. The word is recorded with the new address.
+ *   <li>It records the queued allocations in the same way, which may queue more.
+ *   <li>An allocation that was never reached is a leak.
+ * </ol>
+ *
+ * <p>So two states that differ only in the addresses of their allocations have equal snapshots. The heap starts at an
+ * unusual address, {@link Heap#BASE}, so that plain data is unlikely to be mistaken for a pointer.
+ *
+ * <p>A snapshot is an array of longs, in three sections. First comes the number of changed global words. Then each
+ * changed global word has one long, with its offset in the high half and its value in the low half. Last, each
+ * allocation has its size in bytes, followed by its contents.
+ */
+final class HeapSnapshots {
+    /** The value of {@link #newAddressAt} for an allocation to which no pointer was seen yet. */
+    private static final int NOT_REACHED = 0;
+
+    private static final long LOW_HALF = 0xffffffffL;
+
+    private final Memory memory;
+    private final HeapChunks chunks;
+    private final int globalsStart;
+    private final byte[] globalsAtBoot;
+    private final Heap.PointerTargets pointerTargets;
+
+    // The following fields are the working state of save().
+
+    /** For the first chunk of each allocation: the allocation's address in the snapshot, or {@link #NOT_REACHED}. */
+    private final int[] newAddressAt;
+
+    /** The first chunks of the allocations that {@link #save} has reached, in the order of their discovery. */
+    private int[] queue = new int[16];
+
+    private int queueLength;
+
+    /** The address that the next allocation to be reached gets in the snapshot. */
+    private int nextNewAddress;
+
+    /** The snapshot that is being written, in its first {@link #length} elements. */
+    private long[] snapshot = new long[16];
+
+    private int length;
+
+    HeapSnapshots(
+            Memory memory, HeapChunks chunks, int globalsStart, int globalsBytes, Heap.PointerTargets pointerTargets) {
+        this.memory = memory;
+        this.chunks = chunks;
+        this.globalsStart = globalsStart;
+        this.globalsAtBoot = memory.readBytes(globalsStart, globalsBytes);
+        this.pointerTargets = pointerTargets;
+        this.newAddressAt = new int[chunks.chunkCount()];
+    }
+
+    /**
+     * Takes a snapshot.
+     *
+     * @param reportsLeaks whether an unreachable allocation is an error; otherwise it is freed
+     * @throws Trap if a leak is reported
+     */
+    long[] save(boolean reportsLeaks) {
+        Arrays.fill(newAddressAt, 0, chunks.chunksTouched(), NOT_REACHED);
+        queueLength = 0;
+        nextNewAddress = Heap.BASE;
+        length = 0;
+        appendChangedGlobals();
+        // The queue grows while this loop finds further pointers.
+        for (int i = 0; i < queueLength; i++) {
+            appendAllocation(queue[i]);
+        }
+        handleLeaks(reportsLeaks);
+        return Arrays.copyOf(snapshot, length);
+    }
+
+    private void appendChangedGlobals() {
+        append(0); // a placeholder for the number of changed words
+        for (int offset = 0; offset < globalsAtBoot.length; offset += Integer.BYTES) {
+            int value = memory.readInt(globalsStart + offset);
+            if (value != bootWord(offset)) {
+                append(pack(offset, relocateAndQueue(value, Heap.PointerTargets.ANYWHERE)));
+            }
+        }
+        snapshot[0] = length - 1;
+    }
+
+    /** The little-endian word that the globals had at this offset at boot. */
+    private int bootWord(int offset) {
+        return (globalsAtBoot[offset] & 0xff)
+                | (globalsAtBoot[offset + 1] & 0xff) << 8
+                | (globalsAtBoot[offset + 2] & 0xff) << 16
+                | globalsAtBoot[offset + 3] << 24;
+    }
+
+    private void appendAllocation(int firstChunk) {
+        int bytes = chunks.bytesOf(firstChunk);
+        append(bytes);
+        // Each long holds two 32-bit words of the allocation. The word at the lower address is the low half.
+        for (int offset = 0; offset < bytes; offset += Long.BYTES) {
+            int highOffset = offset + Integer.BYTES;
+            int high = highOffset < bytes ? snapshotWord(firstChunk, highOffset, bytes) : 0;
+            int low = snapshotWord(firstChunk, offset, bytes);
+            append(pack(high, low));
+        }
+    }
+
+    /**
+     * Returns a word of an allocation as the snapshot records it. A whole word may be a pointer, and is
+     * relocateAndQueued. A last, partial word is cut to the bytes that belong to the allocation.
+     */
+    private int snapshotWord(int firstChunk, int offset, int allocationBytes) {
+        int value = memory.readInt(HeapChunks.addressOf(firstChunk) + offset);
+        int excessBytes = offset + Integer.BYTES - allocationBytes;
+        if (excessBytes <= 0) {
+            return relocateAndQueue(value, pointerTargets);
+        }
+        // Memory is little-endian, so the excess bytes are the high bytes of the word.
+        int ownBytesMask = -1 >>> (Byte.SIZE * excessBytes);
+        return value & ownBytesMask;
+    }
+
+    /**
+     * If the word is a pointer into an allocation, returns the value that it will have after {@link #load}, and queues
+     * the allocation if it is new. Returns any other word unchanged.
+     */
+    private int relocateAndQueue(int word, Heap.PointerTargets allowed) {
+        int chunk = chunks.allocationAround(word);
+        if (chunk == HeapChunks.NO_CHUNK) {
+            return word;
+        }
+        int offset = word - HeapChunks.addressOf(chunk);
+        boolean pointsPastEnd = offset >= chunks.bytesOf(chunk);
+        boolean isForbiddenInteriorPointer = offset > 0 && allowed == Heap.PointerTargets.TO_START;
+        if (pointsPastEnd || isForbiddenInteriorPointer) {
+            return word;
+        }
+        boolean isFirstVisit = newAddressAt[chunk] == NOT_REACHED;
+        if (isFirstVisit) {
+            if (queueLength == queue.length) {
+                queue = Arrays.copyOf(queue, 2 * queueLength);
+            }
+            queue[queueLength++] = chunk;
+            newAddressAt[chunk] = nextNewAddress;
+            nextNewAddress += HeapChunks.chunksFor(chunks.bytesOf(chunk)) * HeapChunks.CHUNK_BYTES;
+        }
+        return newAddressAt[chunk] + offset;
+    }
+
+    /** Reports the first allocation that the snapshot has not reached, or frees them all if leaks are ignored. */
+    private void handleLeaks(boolean reportsLeaks) {
+        // The queue holds every allocation that was reached, so any further live allocation has leaked.
+        while (queueLength != chunks.liveAllocations()) {
+            // Find the first allocation that has got no address in the snapshot.
+            int leakedChunk = 0;
+            while (!chunks.startsAllocation(leakedChunk) || newAddressAt[leakedChunk] != NOT_REACHED) {
+                leakedChunk++;
+            }
+            if (reportsLeaks) {
+                throw new Trap(
+                        "a block of " + chunks.bytesOf(leakedChunk) + " bytes is leaked: unreachable and never freed",
+                        new LostMemory());
+            }
+            chunks.free(HeapChunks.addressOf(leakedChunk));
+        }
+    }
+
+    private void append(long element) {
+        if (length == snapshot.length) {
+            snapshot = Arrays.copyOf(snapshot, 2 * length);
+        }
+        snapshot[length++] = element;
+    }
+
+    private static long pack(int high, int low) {
+        return ((long) high << Integer.SIZE) | (low & LOW_HALF);
+    }
+
+    /** Restores a snapshot from {@link #save}. The snapshot {@code {0}} is the state at boot. */
+    void load(long[] saved) {
+        memory.write(globalsStart, globalsAtBoot, 0, globalsAtBoot.length);
+        int changedGlobals = (int) saved[0];
+        for (int i = 1; i <= changedGlobals; i++) {
+            int offset = (int) (saved[i] >>> Integer.SIZE);
+            memory.writeI32(globalsStart + offset, (int) saved[i]);
+        }
+        chunks.forgetAll();
+        // Lay the allocations out one after the other. That gives them the addresses that save() has assigned.
+        int position = 1 + changedGlobals;
+        while (position < saved.length) {
+            int bytes = (int) saved[position++];
+            int address = chunks.append(bytes);
+            for (int offset = 0; offset < bytes; offset += Long.BYTES) {
+                memory.writeLong(address + offset, saved[position++]);
+            }
+        }
+    }
+}
