@@ -26,27 +26,27 @@ import java.util.function.Function;
  * gives the verdict.
  *
  * <p>If the files are patched, the verdict is about the patch alone. The <em>base</em> is the same files without the
- * patch. A failure that the base has too is <em>inherited</em> (see {@link InheritedFailures}): {@link PatchReport}
- * names it, but it does not fail the run.
+ * patch. A failure that the base has too is <em>inherited</em> (see {@link InheritedFailures}):
+ * {@link PatchedSourceReport} names it, but it does not fail the run.
  */
 final class SourceVerdict {
     private final SourceDesign design;
     private final Compare compare;
     private final RunContext context;
-    private final PatchReport report;
+    private final PatchedSourceReport report;
 
     private List<String> reviewNotes = List.of();
 
     SourceVerdict(SourceDesign design, Compare compare, RunContext context) {
-        this(design, compare, context, design.inheritedFailures() == null ? PatchReport.UNPATCHED : "only with the patch: ");
+        this(design, compare, context, design.inheritedFailures() == null ? PatchedSourceReport.UNPATCHED : "only with the patch: ");
     }
 
-    /** @param signaturePrefix see {@link PatchReport} */
+    /** @param signaturePrefix see {@link PatchedSourceReport} */
     SourceVerdict(SourceDesign design, Compare compare, RunContext context, String signaturePrefix) {
         this.design = design;
         this.compare = compare;
         this.context = context;
-        this.report = new PatchReport(signaturePrefix);
+        this.report = new PatchedSourceReport(signaturePrefix);
     }
 
     // ---- check
@@ -84,7 +84,7 @@ final class SourceVerdict {
     private int countSummaryLinesOnInheritedFailures(SourceDesign tested) {
         Set<String> names = new TreeSet<>(inheritedFailureNames(design));
         names.addAll(inheritedFailureNames(tested));
-        return PatchReport.summaryLinesOn(names).size();
+        return PatchedSourceReport.summaryLinesOn(names).size();
     }
 
     private static List<String> inheritedFailureNames(SourceDesign tested) {

@@ -13,7 +13,7 @@ import java.util.Set;
  * Finds the macros, constants and variables that a patch adds or changes, and tells which of them no test has used.
  *
  * <p>A definition has no code of its own, so line coverage cannot see it. It counts as tested when a basic block that
- * mentions it has run. The block may also mention it indirectly, through other definitions. {@link CoverageReport}
+ * mentions it has run. The block may also mention it indirectly, through other definitions. {@link UntestedCodeReport}
  * supplies the tokens of the blocks that ran.
  */
 public final class ChangedDefinitions {

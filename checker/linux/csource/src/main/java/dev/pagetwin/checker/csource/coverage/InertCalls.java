@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
  * Finds calls of kernel functions whose effect the model cannot see, such as barriers and cache flushes.
  *
  * <p>These calls are <em>inert</em>: their stubs do nothing, or the model does their work anyway. A patch that removes
- * an inert call would pass every test, even if it breaks a real kernel. So {@link CoverageReport} reports the removal
- * as untested.
+ * an inert call would pass every test, even if it breaks a real kernel. So {@link UntestedCodeReport} reports the
+ * removal as untested.
  */
 final class InertCalls {
     /** The names of the inert functions. The optional quote also finds an instruction in inline assembly. */

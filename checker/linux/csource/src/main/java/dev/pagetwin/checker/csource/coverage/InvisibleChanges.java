@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Finds the changes of a patch whose effect no run in the model can show. {@link CoverageReport} reports them as
+ * Finds the changes of a patch whose effect no run in the model can show. {@link UntestedCodeReport} reports them as
  * untested. There are three kinds:
  *
  * <ul>

@@ -159,11 +159,11 @@ public final class SourceCoverage {
     // ---- afterwards
 
     /** Describes the coverage so far. */
-    public CoverageReport report() {
+    public UntestedCodeReport report() {
         List<String> featureNotes = featureTests.entrySet().stream()
                 .map(test -> test.getKey().describe(test.getValue()))
                 .sorted()
                 .toList();
-        return new CoverageReport(probes, probesHit, changes, definitions, featureNotes, buildNotes, substitutions);
+        return new UntestedCodeReport(probes, probesHit, changes, definitions, featureNotes, buildNotes, substitutions);
     }
 }

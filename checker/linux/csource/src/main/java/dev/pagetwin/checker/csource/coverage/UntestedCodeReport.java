@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * Describes what the tests recorded by a {@link SourceCoverage} have not reached. There are three texts: the full
  * {@link #notes}, their short form {@link #reservations}, and the {@link #untested} changes of the patch.
  */
-public final class CoverageReport {
+public final class UntestedCodeReport {
     /** The model calls this function in the middle of a PTE update, as another CPU might. The notes say if it ran. */
     private static final String LOCKLESS_READER = "contpte_ptep_get_lockless";
 
@@ -31,7 +31,7 @@ public final class CoverageReport {
     private final Set<String> buildNotes;
     private final Set<Substitution> substitutions;
 
-    CoverageReport(
+    UntestedCodeReport(
             ProbeTable probes,
             Set<Integer> probesHit,
             List<PatchedSources.Change> changes,

@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
  * failures get a prefix such as {@code "only with the patch: "}, so that a line which was written for the base does not
  * accept them.
  */
-final class PatchReport {
+final class PatchedSourceReport {
     /** The signature prefix of files that are not patched. */
     static final String UNPATCHED = "";
 
@@ -36,7 +36,7 @@ final class PatchReport {
      */
     private final Set<String> acceptedSignatures = new ConcurrentSkipListSet<>();
 
-    PatchReport(String signaturePrefix) {
+    PatchedSourceReport(String signaturePrefix) {
         this.signaturePrefix = signaturePrefix;
     }
 
