@@ -1,11 +1,12 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.NEVER;
-import static dev.pagetwin.checker.litmus.plan.Plans.given;
-import static dev.pagetwin.checker.litmus.plan.Plans.lacks;
-import static dev.pagetwin.checker.litmus.plan.Plans.orFailing;
+import static dev.pagetwin.checker.litmus.plan.Plans.usually;
+import static dev.pagetwin.checker.litmus.plan.Plans.CANNOT_RUN;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
+import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
+import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
 import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
-import static dev.pagetwin.checker.litmus.plan.Plans.take;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
@@ -17,7 +18,6 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
-import java.util.function.IntBinaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -27,27 +27,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Each method gets a function that makes the operation for a candidate frame or slot. The lower half of the frames
  * is NUMA node 0, and the upper half is node 1.
  *
- * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
- * state. This file builds plans with these combinators of {@link Plans}:
- *
- * <ul>
- *   <li>{@code take(op)} runs an operation. It waits if a lock is held, and cannot run if the operation is rejected
- *       for another reason.
- *   <li>{@code NEVER} cannot run.
- *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
- *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
- *   <li>{@code orFailing(a, b)} runs {@code a}. If the test injects allocation failures, it also explores
- *       {@code b}, the failing case.
- *   <li>{@code lacks(feature)} ends the call as unsupported by the model.
- * </ul>
+ * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
  */
 public final class Allocation {
+    /** An operation gets this in place of a frame if its allocation fails. */
+    static final @Nullable Pfn FAILED = null;
+
     /**
      * The reasons for rejecting an operation that depend on the candidate frame or slot. After one of these, the search
      * tries the next candidate.
      */
-    private static final Set<Rejection> UNSUITABLE =
+    private static final Set<Rejection> TRY_NEXT_CANDIDATE =
             EnumSet.of(Rejection.PAGE_IN_USE, Rejection.NOT_TAGGABLE, Rejection.HOLDS_TAGS, Rejection.SLOT_IN_USE);
+
+    /** The order in which a search tries the aligned blocks of memory that have the size of the folio. */
+    private interface SearchOrder {
+        /** The index of the block to try, out of {@code blocks}, after {@code attempt} earlier attempts. */
+        int blockToTry(int blocks, int attempt);
+    }
 
     private Allocation() {}
 
@@ -56,71 +53,65 @@ public final class Allocation {
         return 2 * page.index() / m.bounds().pages();
     }
 
-    /** Takes an operation that allocates a folio on node 0, where the processes run. */
-    static Plan folio(int order, Function<Pfn, Op> operation) {
-        return folio(order, (m, page) -> nodeOf(m, page) == 0, operation);
+    /** Runs an operation that allocates a folio on node 0, where the processes run. */
+    static Plan withFreeFolio(int order, Function<Pfn, Op> operation) {
+        return withFreeFolio(order, (m, page) -> nodeOf(m, page) == 0, operation);
     }
 
-    static Plan folio(int order, BiPredicate<Machine, Pfn> wanted, Function<Pfn, Op> operation) {
-        IntBinaryOperator upwards = (folios, attempt) -> attempt;
-        return search(order, upwards, wanted, operation);
+    static Plan withFreeFolio(int order, BiPredicate<Machine, Pfn> isWanted, Function<Pfn, Op> operation) {
+        SearchOrder upwards = (blocks, attempt) -> attempt;
+        return search(order, upwards, isWanted, operation);
     }
 
-    /**
-     * Takes the operation with the first aligned, free frame that is wanted and suitable.
-     *
-     * @param numbering decides the direction of the search. Memory is divided into aligned blocks of the folio's size.
-     *     Given the number of blocks and the number of earlier attempts, it returns the index of the block to try
-     */
+    /** Runs the operation with the first aligned, free frame that the caller wants and the operation accepts. */
     private static Plan search(
-            int order, IntBinaryOperator numbering, BiPredicate<Machine, Pfn> wanted, Function<Pfn, Op> operation) {
-        return given(m -> {
-            int folios = m.bounds().pages() >> order;
-            for (int i = 0; i < folios; i++) {
-                Pfn page = Pfn.of(numbering.applyAsInt(folios, i) << order);
-                if (m.free(page) && wanted.test(m, page) && isSuitable(operation.apply(page), m)) {
-                    return take(operation.apply(page));
+            int order, SearchOrder searchOrder, BiPredicate<Machine, Pfn> isWanted, Function<Pfn, Op> operation) {
+        return withState(m -> {
+            int blocks = m.bounds().pages() >> order;
+            for (int i = 0; i < blocks; i++) {
+                Pfn page = Pfn.of(searchOrder.blockToTry(blocks, i) << order);
+                if (m.free(page) && isWanted.test(m, page) && isSuitable(operation.apply(page), m)) {
+                    return runOp(operation.apply(page));
                 }
             }
-            return lacks("a free folio of order " + order);
+            return unsupported("a free folio of order " + order);
         });
     }
 
     /**
-     * Takes an operation that allocates a folio on node 0 for a read from swap.
+     * Runs an operation that allocates a folio on node 0 for a read from swap.
      *
      * <p>The search runs down from the highest frames. A swapped-out page has probably just left one of the lowest
      * frames. If it came back there, the frame's stale tags could be mistaken for restored tags. The search starts at a
      * different frame for each slot, so the final state does not depend on which slot is read first.
      */
-    static Plan forSwapRead(SlotId slot, int order, Function<Pfn, Op> operation) {
-        IntBinaryOperator downwards = (folios, attempt) -> {
-            int highestOnNode0 = (folios + 1) / 2 - 1;
+    static Plan withFolioForSwapRead(SlotId slot, int order, Function<Pfn, Op> operation) {
+        SearchOrder downwards = (blocks, attempt) -> {
+            int highestOnNode0 = (blocks + 1) / 2 - 1;
             int start = highestOnNode0 - (slot.index() >> order);
-            return Math.floorMod(start - attempt, folios);
+            return Math.floorMod(start - attempt, blocks);
         };
         return search(order, downwards, (m, page) -> nodeOf(m, page) == 0, operation);
     }
 
-    /** Takes an operation that allocates one page. If that fails by injection, {@code afterFailure} follows. */
-    static Plan page(Function<@Nullable Pfn, Op> operation, Plan afterFailure) {
-        // An operation with a null page stands for a failed allocation.
-        return orFailing(folio(/* order= */ 0, operation::apply), sequence(take(operation.apply(null)), afterFailure));
+    /** Runs an operation that allocates one page. If that fails by injection, {@code afterFailure} follows. */
+    static Plan withFreePage(Function<@Nullable Pfn, Op> operation, Plan afterFailure) {
+        return orInjectedFailure(withFreeFolio(/* order= */ 0, operation::apply), sequence(runOp(operation.apply(FAILED)), afterFailure));
     }
 
     /**
      * Whether a slot lies in the area that small folios prefer. As in Linux, small folios keep away from the slots of
      * large folios.
      */
-    static boolean isForSmallFolios(Machine m, SlotId slot) {
-        return slot.index() >= firstSlot(m, /* order= */ 0);
+    static boolean isSlotForSmallFolios(Machine m, SlotId slot) {
+        return slot.index() >= firstSlotToTry(m, /* order= */ 0);
     }
 
     /**
      * Where the search for slots begins. If the machine has large folios, the search for a small folio begins in the
      * upper half.
      */
-    private static int firstSlot(Machine m, int order) {
+    private static int firstSlotToTry(Machine m, int order) {
         int largestOrder = m.bounds().order();
         if (order != 0 || largestOrder <= 0) {
             return 0;
@@ -130,42 +121,42 @@ public final class Allocation {
         return half / largestFolio * largestFolio; // rounded down to whole folios
     }
 
-    /** Takes an operation that allocates the slots of a folio. Not enabled if swap is full. */
-    static Plan slots(int order, Function<SlotId, Op> operation) {
-        return slots(order, /* place= */ 0, operation);
+    /** Runs an operation that allocates the slots of a folio. Cannot run if swap is full. */
+    static Plan withFreeSlots(int order, Function<SlotId, Op> operation) {
+        return withFreeSlots(order, /* pageIndex= */ 0, operation);
     }
 
     /**
-     * Takes an operation that allocates the slots of a folio. Not enabled if swap is full.
+     * Runs an operation that allocates the slots of a folio. Cannot run if swap is full.
      *
-     * @param place shifts the start of the search for a small page. Callers pass its address, so that neighbouring
-     *     pages get adjacent slots
+     * @param pageIndex the virtual address of a small page, in pages. It shifts the start of the search, so that
+     *     neighbouring pages get adjacent slots
      */
-    static Plan slots(int order, int place, Function<SlotId, Op> operation) {
-        return given(m -> {
+    static Plan withFreeSlots(int order, int pageIndex, Function<SlotId, Op> operation) {
+        return withState(m -> {
             int slots = m.bounds().slots();
-            int firstToTry = firstSlot(m, order);
-            // Only the search for a small page starts above 0.
-            if (firstToTry > 0) {
-                firstToTry += place % (slots - firstToTry);
+            int firstToTry = firstSlotToTry(m, order);
+            boolean isInAreaOfSmallFolios = firstToTry > 0;
+            if (isInAreaOfSmallFolios) {
+                firstToTry += pageIndex % (slots - firstToTry);
             }
             for (int tried = 0; tried + (1 << order) <= slots; tried += 1 << order) {
                 SlotId slot = SlotId.of((firstToTry + tried) % slots);
                 if (m.slot(slot).state() == SlotState.FREE && isSuitable(operation.apply(slot), m)) {
-                    return take(operation.apply(slot));
+                    return runOp(operation.apply(slot));
                 }
             }
-            return NEVER;
+            return CANNOT_RUN;
         });
     }
 
     private static boolean isSuitable(Op op, Machine m) {
         Rejection rejection = op.guard(m);
-        return rejection == null || !UNSUITABLE.contains(rejection);
+        return rejection == null || !TRY_NEXT_CANDIDATE.contains(rejection);
     }
 
     /** Whether the swap device has only one slot, so that a single page fills it. */
-    static boolean hasOneSlot(Machine m) {
+    static boolean swapHasOnlyOneSlot(Machine m) {
         return m.bounds().slots() == 1;
     }
 }

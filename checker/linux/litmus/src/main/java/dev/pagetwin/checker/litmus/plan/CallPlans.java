@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
+import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
-import static dev.pagetwin.checker.litmus.plan.Plans.first;
-import static dev.pagetwin.checker.litmus.plan.Plans.given;
-import static dev.pagetwin.checker.litmus.plan.Plans.lacks;
-import static dev.pagetwin.checker.litmus.plan.Plans.returns;
+import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
+import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
+import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
 import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
-import static dev.pagetwin.checker.litmus.plan.Plans.take;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
 
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -25,33 +25,14 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Maps each call of a litmus test to its {@link Plan}: the operations of the specification that Linux takes for that
- * call.
+ * Maps each call of a litmus test to its {@link Plan}: the operations of the specification that Linux runs for that
+ * call. {@link OpCalls} has the reverse mapping.
  *
  * <p>A call gets only the operations of its own kernel path, on its own pages. So the plan of a load, for example,
- * never has a write fault. A call or an argument that the model does not support gets the plan {@code lacks(feature)},
- * which only names the missing feature, and the test is skipped. {@link OpCalls} has the reverse mapping.
+ * never has a write fault. A call or an argument that the model does not support gets the plan
+ * {@code unsupported(feature)}, and the test is skipped.
  *
- * <p>A {@link Span} is the call's range of pages.
- * {@code span.advise(refuses, plan)} runs a plan on its mapped parts as madvise(2) does, and returns EINVAL at a VMA
- * that {@code refuses}. {@code span.untilHole(plan)} stops at the first unmapped page.
- *
- * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
- * state. This file builds plans with these combinators of {@link Plans}:
- *
- * <ul>
- *   <li>{@code take(op)} runs an operation. It waits if a lock is held, and cannot run if the operation is rejected
- *       for another reason.
- *   <li>{@code DONE} does nothing.
- *   <li>{@code WAIT} waits for another task.
- *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
- *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
- *   <li>{@code when(test, a, b)} runs {@code a} if the test holds, and otherwise {@code b}, if there is a
- *       {@code b}.
- *   <li>{@code first(a, b)} runs {@code a} if it can run, and otherwise {@code b}.
- *   <li>{@code returns(result)} ends the call with that result.
- *   <li>{@code lacks(feature)} ends the call as unsupported by the model.
- * </ul>
+ * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
  *
  * @param sizes the folio sizes that are enabled
  * @param shownGranules the granules that {@code read} shows
@@ -98,7 +79,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
     /** For an argument that is not in {@link #SUPPORTED_ARGS}, the plans support only its default and these values. */
     private static final Set<String> SUPPORTED_VALUES = Set.of("prot=ro", "prot=none", "map=shared", "view=each");
 
-    /** For {@link Span#advise}: no VMA refuses the advice. */
+    /** For {@link PageRange#adviseMappedParts}: no VMA refuses the advice. */
     private static final Predicate<Vma> NEVER_REFUSED = vma -> false;
 
     /**
@@ -124,7 +105,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
      */
     public static @Nullable String lacking(Call call) {
         Plan plan = new CallPlans(FolioSizes.SMALL, List.of()).planOf(call);
-        return plan instanceof Plans.Lack lack ? lack.feature() : null;
+        return plan instanceof Plans.Unsupported missing ? missing.feature() : null;
     }
 
     /**
@@ -134,28 +115,28 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
      */
     private Plan planOf(Call call) {
         for (Arg arg : call.type().args()) {
-            // has() is true if the argument differs from its default.
-            if (call.has(arg) && !SUPPORTED_ARGS.contains(arg)) {
+            boolean differsFromDefault = call.has(arg);
+            if (differsFromDefault && !SUPPORTED_ARGS.contains(arg)) {
                 String written = arg.text() + "=" + call.word(arg);
                 if (!SUPPORTED_VALUES.contains(written)) {
-                    return lacks(call.type().text() + " " + written);
+                    return unsupported(call.type().text() + " " + written);
                 }
             }
         }
-        // The model has a limited address space. destination() is the range to which an mremap moves the pages.
+        // The model has a limited address space, which must also hold the destination of an mremap.
         if (call.type().takes(Arg.VA)
                 && Math.max(call.range().end(), call.destination().end()) > Va.MAX) {
-            return lacks("addresses from page " + Va.MAX + " on");
+            return unsupported("addresses from page " + Va.MAX + " on");
         }
         if (call.get(Arg.OFF) >= MOST_OFFSETS) {
-            return lacks("file offsets from page " + MOST_OFFSETS + " on");
+            return unsupported("file offsets from page " + MOST_OFFSETS + " on");
         }
-        Span span = Span.of(call);
-        return accessPlan(call, span, new AccessPlans(call, span, sizes));
+        PageRange range = PageRange.of(call);
+        return accessPlan(call, range, new AccessPlans(call, range, sizes));
     }
 
     /** The plans of the calls that read, write or pin memory. */
-    private Plan accessPlan(Call call, Span span, AccessPlans accesses) {
+    private Plan accessPlan(Call call, PageRange range, AccessPlans accesses) {
         return switch (call.type()) {
             case READ -> accesses.read(shownGranules);
             case LOAD, MEM_READ -> accesses.load();
@@ -166,80 +147,80 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case STORE -> accesses.store();
             case VM_WRITE, MEM_WRITE, DIRECT_READ -> accesses.kernelStore();
             case STG -> accesses.stg();
-            case PTRACE_PEEK -> accesses.peek();
-            case PTRACE_POKE -> accesses.poke();
-            case PIN -> new PinPlans(span, sizes).pin();
-            case DMA -> new PinPlans(span, sizes).dma(accesses.data(span.va()));
-            case UNPIN -> new PinPlans(span, sizes).unpin();
+            case PTRACE_PEEK -> accesses.ptracePeekTag();
+            case PTRACE_POKE -> accesses.ptracePokeTag();
+            case PIN -> new PinPlans(range, sizes).pin();
+            case DMA -> new PinPlans(range, sizes).dma(accesses.dataWritten(range.va()));
+            case UNPIN -> new PinPlans(range, sizes).unpin();
             case FILE_READ, FILE_SPLICE -> FilePlans.read(call);
-            default -> mappingPlan(call, span, accesses);
+            default -> mappingPlan(call, range, new PopulatePlans(call, range, sizes));
         };
     }
 
     /** The plans of the calls that change VMAs, processes or the file. */
-    private Plan mappingPlan(Call call, Span span, AccessPlans accesses) {
-        MmId mm = span.mm();
+    private Plan mappingPlan(Call call, PageRange range, PopulatePlans populating) {
+        MmId mm = range.mm();
         return switch (call.type()) {
-            case MMAP -> sequence(VmaPlans.mmap(call, span), accesses.populateIfAsked(/* refused= */ DONE));
-            case MUNMAP -> VmaPlans.munmap(span);
+            case MMAP -> sequence(VmaPlans.mmap(call, range), populating.populateIfAsked(/* onFailure= */ DO_NOTHING));
+            case MUNMAP -> VmaPlans.munmap(range);
             case MUNMAP_ALL -> VmaPlans.munmapAll(mm);
             // Change the protection up to the first hole, and then fault in the mlocked pages that became writable.
             case MPROTECT ->
-                accesses.populatingLocked(
-                        span.untilHole(part -> VmaPlans.mprotect(part, VmaPlans.prot(call), call.has(Arg.MTE))));
+                populating.mprotectThenPopulateLocked(
+                        range.forMappedPartUpToHole(part -> VmaPlans.mprotect(part, VmaPlans.requestedProt(call), call.has(Arg.MTE))));
             // KSM finds a merged page by its address. So if the range moves, Linux first unmerges its pages.
             case MREMAP ->
                 sequence(
-                        call.get(Arg.TO) == call.va() ? DONE : AdvicePlans.unmerge(span, sizes),
-                        VmaPlans.mremap(call, span));
+                        call.get(Arg.TO) == call.va() ? DO_NOTHING : KsmPlans.unmerge(range, sizes),
+                        MremapPlans.mremap(call, range));
             // Lock the VMAs up to the first hole, and then fault their pages in if the call asks for that.
             case MLOCK ->
                 sequence(
-                        span.untilHole(part -> take(new Mlock(mm, part.va(), part.len()))),
-                        accesses.populateIfAsked(/* refused= */ returns("ENOMEM")));
-            case MUNLOCK -> span.untilHole(part -> take(new Munlock(mm, part.va(), part.len())));
+                        range.forMappedPartUpToHole(part -> runOp(new Mlock(mm, part.va(), part.len()))),
+                        populating.populateIfAsked(/* onFailure= */ endCallWith("ENOMEM")));
+            case MUNLOCK -> range.forMappedPartUpToHole(part -> runOp(new Munlock(mm, part.va(), part.len())));
             // The number of pages in locked VMAs, as VmLck in /proc/pid/status.
-            case VMLCK -> given(m -> returns(m.mm(mm).vmas().count(Vma::locked)));
+            case VMLCK -> withState(m -> endCallWith(m.mm(mm).vmas().count(Vma::locked)));
             case FORK -> VmaPlans.fork(mm, MmId.of(call.get(Arg.CHILD)));
             case EXIT -> VmaPlans.exit(mm);
             case DONTFORK, DOFORK, WIPEONFORK, KEEPONFORK ->
-                VmaPlans.adviseFork(span, ForkAdvice.valueOf(call.type().name()));
-            case DONTNEED -> span.advise(Vma::locked, VmaPlans::dontneed);
+                VmaPlans.adviseFork(range, ForkAdvice.valueOf(call.type().name()));
+            case DONTNEED -> range.adviseMappedParts(Vma::locked, VmaPlans::dontneed);
             // The model cannot zap in a locked VMA, so the call is supported only where plain DONTNEED can run.
             case DONTNEED_LOCKED ->
-                span.advise(NEVER_REFUSED, part -> first(VmaPlans.dontneed(part), lacks("zapping in a locked VMA")));
-            case REMOVE -> span.advise(vma -> vma.locked() || !vma.shared(), FilePlans::remove);
+                range.adviseMappedParts(NEVER_REFUSED, part -> firstThatCanRun(VmaPlans.dontneed(part), unsupported("zapping in a locked VMA")));
+            case REMOVE -> range.adviseMappedParts(vma -> vma.locked() || !vma.shared(), FilePlans::remove);
             case PUNCH -> FilePlans.punch(call, call.len());
             // A truncation is a hole that reaches to the end of the file.
             case TRUNCATE -> FilePlans.punch(call, Integer.MAX_VALUE);
             case FALLOCATE -> FilePlans.fallocate(call);
-            default -> pagingPlan(call, span, accesses);
+            default -> pagingPlan(call, range, populating);
         };
     }
 
     /** The plans of the calls that populate, reclaim, migrate or merge pages. */
-    private Plan pagingPlan(Call call, Span span, AccessPlans accesses) {
+    private Plan pagingPlan(Call call, PageRange range, PopulatePlans populating) {
         return switch (call.type()) {
-            case POPULATE_READ -> accesses.populate(/* write= */ false);
-            case POPULATE_WRITE -> accesses.populate(/* write= */ true);
-            case FREE -> span.advise(vma -> vma.locked() || vma.shared(), AdvicePlans::free);
-            case COLD -> span.advise(Vma::locked, AdvicePlans::cold);
-            case PAGEOUT -> span.advise(Vma::locked, AdvicePlans::pageout);
-            case PROCESS_MADVISE -> AdvicePlans.pageoutHalves(span);
-            case WILLNEED -> span.advise(NEVER_REFUSED, AdvicePlans::willneed);
-            case RECLAIM -> ReclaimPlans.reclaimAll(call.len(), call.get(Arg.WAIT), sizes);
-            case SWAPOFF -> ReclaimPlans.swapoff();
-            case MIGRATE -> AdvicePlans.migrate(span, call.get(Arg.NODE), /* onlyExclusive= */ call.has(Arg.MOVE));
-            case SOFT_OFFLINE -> accesses.softOffline();
-            case SPLIT -> AdvicePlans.split(span, call.get(Arg.ORDER));
-            case COLLAPSE -> AdvicePlans.collapse(span, sizes);
-            case KSM -> span.advise(NEVER_REFUSED, AdvicePlans::merge);
-            case UNMERGEABLE -> span.advise(NEVER_REFUSED, part -> AdvicePlans.unmerge(part, sizes));
-            case HUGEPAGE, NOHUGEPAGE -> span.advise(NEVER_REFUSED, AdvicePlans::adviseHugePages);
+            case POPULATE_READ -> populating.populate(/* write= */ false);
+            case POPULATE_WRITE -> populating.populate(/* write= */ true);
+            case FREE -> range.adviseMappedParts(vma -> vma.locked() || vma.shared(), AdvicePlans::free);
+            case COLD -> range.adviseMappedParts(Vma::locked, AdvicePlans::cold);
+            case PAGEOUT -> range.adviseMappedParts(Vma::locked, AdvicePlans::pageout);
+            case PROCESS_MADVISE -> AdvicePlans.pageoutHalves(range);
+            case WILLNEED -> range.adviseMappedParts(NEVER_REFUSED, AdvicePlans::willneed);
+            case RECLAIM -> CgroupReclaimPlans.reclaimAll(call.len(), call.get(Arg.WAIT), sizes);
+            case SWAPOFF -> SwapoffPlans.swapoff();
+            case MIGRATE -> new MovePagesPlans(range, call.get(Arg.NODE), /* onlyExclusive= */ call.has(Arg.MOVE)).movePages();
+            case SOFT_OFFLINE -> populating.softOffline();
+            case SPLIT -> AdvicePlans.split(range, call.get(Arg.ORDER));
+            case COLLAPSE -> CollapsePlans.collapse(range, sizes);
+            case KSM -> range.adviseMappedParts(NEVER_REFUSED, KsmPlans::merge);
+            case UNMERGEABLE -> range.adviseMappedParts(NEVER_REFUSED, part -> KsmPlans.unmerge(part, sizes));
+            case HUGEPAGE, NOHUGEPAGE -> range.adviseMappedParts(NEVER_REFUSED, AdvicePlans::adviseHugePages);
             // These calls change nothing in the model. OBSERVE only looks at the state. SLEEP has no I/O to wait for,
             // since each call completes its own I/O. THP only changes the folio sizes for later calls.
-            case OBSERVE, SLEEP, THP -> DONE;
-            default -> lacks(call.type().text());
+            case OBSERVE, SLEEP, THP -> DO_NOTHING;
+            default -> unsupported(call.type().text());
         };
     }
 }

@@ -72,16 +72,12 @@ public interface Choosing {
         return false;
     }
 
-    /**
-     * Offers every policy, and injects no failures.
-     *
-     * @param release whether the kernel has an operation
-     */
-    static Choosing everyPolicy(Predicate<Op> release) {
+    /** Offers every policy, and injects no failures. */
+    static Choosing everyPolicy(Predicate<Op> kernelHasOperation) {
         return new Choosing() {
             @Override
             public boolean takes(Op op) {
-                return release.test(op);
+                return kernelHasOperation.test(op);
             }
 
             @Override

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.first;
+import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
 
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -22,27 +22,27 @@ public record FolioSizes(int order, boolean smaller, boolean pmd) {
     public static final FolioSizes SMALL = new FolioSizes(0, /* smaller= */ false, /* pmd= */ false);
 
     /** Linux has no anonymous folios of order 1. */
-    static final int LEAST_ORDER = 2;
+    static final int MIN_LARGE_ORDER = 2;
 
     /** The sizes that a call {@code setup} or {@code thp} enables, with 4K pages. */
     public static FolioSizes of(Call call) {
-        int order = call.get(Arg.ORDER);
-        return new FolioSizes(order < LEAST_ORDER ? 0 : order, call.has(Arg.SMALLER), order == Bounds.MAX_ORDER);
+        int requested = call.get(Arg.ORDER);
+        boolean isPmdOrder = requested == Bounds.MAX_ORDER;
+        return new FolioSizes(requested < MIN_LARGE_ORDER ? 0 : requested, call.has(Arg.SMALLER), isPmdOrder);
     }
 
     /**
-     * Tries a plan with each enabled order, from the largest down, and runs the first that can run. The PMD order is
-     * left out.
+     * Builds a plan for each enabled order below the PMD order, and runs the plan of the largest order that can run.
      */
-    Plan largest(IntFunction<Plan> plan) {
+    Plan largestOrderThatCanRun(IntFunction<Plan> plan) {
         List<Plan> plans = new ArrayList<>();
         if (order > 0 && !pmd) {
             plans.add(plan.apply(order));
         }
-        for (int lower = order - 1; smaller && lower >= LEAST_ORDER; lower--) {
+        for (int lower = order - 1; smaller && lower >= MIN_LARGE_ORDER; lower--) {
             plans.add(plan.apply(lower));
         }
-        return first(plans.toArray(Plan[]::new));
+        return firstThatCanRun(plans.toArray(Plan[]::new));
     }
 
     static Va alignDown(Va va, int order) {

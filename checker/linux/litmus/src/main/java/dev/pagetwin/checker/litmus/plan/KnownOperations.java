@@ -33,7 +33,7 @@ public record KnownOperations(Set<String> names) {
             zero-page.remap zero-page.skip
             """.split("\\s+")));
 
-    /** Whether the operation is newer than the list. A bulk call never is, since it has no entries. */
+    /** Whether the operation is missing from the list. A bulk call needs no translation, and so is never missing. */
     public boolean lacks(OpKind kind) {
         return !names.contains(kind.name()) && !Ops.BULK_KINDS.contains(kind);
     }

@@ -1,19 +1,21 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
-import static dev.pagetwin.checker.litmus.plan.Plans.NEVER;
-import static dev.pagetwin.checker.litmus.plan.Plans.attempt;
-import static dev.pagetwin.checker.litmus.plan.Plans.first;
+import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.usually;
+import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
+import static dev.pagetwin.checker.litmus.plan.Plans.CANNOT_RUN;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.given;
-import static dev.pagetwin.checker.litmus.plan.Plans.meets;
-import static dev.pagetwin.checker.litmus.plan.Plans.orFailing;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
+import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
+import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
 import static dev.pagetwin.checker.litmus.plan.Plans.prefer;
 import static dev.pagetwin.checker.litmus.plan.Plans.repeat;
 import static dev.pagetwin.checker.litmus.plan.Plans.repeatWhile;
-import static dev.pagetwin.checker.litmus.plan.Plans.returns;
+import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
 import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
-import static dev.pagetwin.checker.litmus.plan.Plans.take;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
 
 import dev.pagetwin.spec.Machine;
@@ -29,98 +31,73 @@ import java.util.function.BiPredicate;
  * Builds the {@link Plan}s that migrate or split one folio. Each plan isolates the folio, replaces its PTEs with
  * migration entries, moves or splits it, restores the PTEs, and unlocks it.
  *
- * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
- * state. This file builds plans with these combinators of {@link Plans}:
- *
- * <ul>
- *   <li>{@code take(op)} runs an operation. It waits if a lock is held, and cannot run if the operation is rejected
- *       for another reason.
- *   <li>{@code attempt(op)} runs an operation if it is allowed, and otherwise does nothing.
- *   <li>{@code DONE} does nothing.
- *   <li>{@code NEVER} cannot run.
- *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
- *   <li>{@code forEach(m -> items, item -> plan)} runs one plan for each item in turn.
- *   <li>{@code repeat(a)} runs {@code a} for as long as it can run.
- *   <li>{@code repeatWhile(test, a)} runs {@code a} for as long as the test holds.
- *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
- *   <li>{@code when(test, a, b)} runs {@code a} if the test holds, and otherwise {@code b}, if there is a
- *       {@code b}.
- *   <li>{@code first(a, b)} runs {@code a} if it can run, and otherwise {@code b}. So {@code first(a, DONE)} means
- *       "a, if possible".
- *   <li>{@code prefer(a, b)} runs {@code a} if it can run, and otherwise {@code b}, as Linux usually does. A check
- *       that allows every kernel policy explores both.
- *   <li>{@code orFailing(a, b)} runs {@code a}. If the test injects allocation failures, it also explores
- *       {@code b}, the failing case.
- *   <li>{@code returns(result)} ends the call with that result.
- *   <li>{@code meets(limit)} records that the model is known to differ from Linux here, and goes on.
- * </ul>
+ * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
  */
 final class MigrationPlans {
     private MigrationPlans() {}
 
     /**
-     * As {@link #migrate}, but a folio that Linux has queued as partly mapped is split, and its pages move one by one.
+     * Migrates a folio to a NUMA node. A folio that Linux has queued for a deferred split is usually split first, and
+     * its pages then move one by one.
      */
-    static Plan migrateOrSplit(Pfn folio, int node, Plan ifStays) {
-        return given(m -> {
-            Plan whole = migrate(folio, node, ifStays);
+    static Plan migrateOrSplit(Pfn folio, int node, Plan ifNotMigrated) {
+        return withState(m -> {
+            Plan whole = migrate(folio, node, ifNotMigrated);
             // The pages are listed from m, the state before the split, in which they still form one folio.
             Plan inPieces = sequence(
                     split(folio, /* order= */ 0),
-                    forEach(afterSplit -> m.pagesOf(folio), page -> migrate(page, node, /* ifStays= */ DONE)));
+                    forEach(afterSplit -> m.pagesOf(folio), page -> migrate(page, node, /* ifNotMigrated= */ DO_NOTHING)));
             return Rmap.of(m, folio).isQueuedForSplit(m) ? prefer(inPieces, whole) : prefer(whole, inPieces);
         });
     }
 
-    /** Migrates a folio to a node. {@code ifStays} runs if it cannot move. */
-    private static Plan migrate(Pfn folio, int node, Plan ifStays) {
-        // Isolate the folio, try to move it, and finish. ifStays runs if the isolation or the move fails.
-        return first(
+    /** Migrates a whole folio to a NUMA node. */
+    private static Plan migrate(Pfn folio, int node, Plan ifNotMigrated) {
+        return firstThatCanRun(
                 sequence(
-                        take(new Migrate.Isolate(folio)),
-                        move(folio, (m, page) -> Allocation.nodeOf(m, page) == node),
-                        when(m -> !m.folio(folio).moved(), ifStays),
-                        take(new Migrate.Finish(folio))),
-                ifStays);
+                        runOp(new Migrate.Isolate(folio)),
+                        moveIsolated(folio, (m, page) -> Allocation.nodeOf(m, page) == node),
+                        when(m -> !m.folio(folio).moved(), ifNotMigrated),
+                        runOp(new Migrate.Finish(folio))),
+                ifNotMigrated);
     }
 
     /** Migrates a single page within its node, and takes its old physical page out of use. */
     static Plan softOffline(Pfn page) {
         Plan migration = sequence(
-                take(new Migrate.Isolate(page)),
-                move(page, (m, to) -> Allocation.nodeOf(m, to) == Allocation.nodeOf(m, page)),
+                runOp(new Migrate.Isolate(page)),
+                moveIsolated(page, (m, to) -> Allocation.nodeOf(m, to) == Allocation.nodeOf(m, page)),
                 // Take the old page out of use. If that is not possible, end the migration and return EBUSY.
-                first(take(new SoftOffline(page)), sequence(take(new Migrate.Finish(page)), returns("EBUSY"))));
+                firstThatCanRun(runOp(new SoftOffline(page)), sequence(runOp(new Migrate.Finish(page)), endCallWith("EBUSY"))));
         // Split a large folio first. The split frees a page of zeroes, which then needs no migration. If the migration
         // cannot begin, the call returns EBUSY.
         return sequence(
-                first(split(page, /* order= */ 0), DONE), when(m -> !m.free(page), first(migration, returns("EBUSY"))));
+                ifPossible(split(page, /* order= */ 0)), when(m -> !m.free(page), firstThatCanRun(migration, endCallWith("EBUSY"))));
     }
 
     /**
-     * Migrates an isolated folio to frames that can be tagged, and whose block of tag storage is not being used for
-     * data.
+     * Migrates an isolated folio on a machine with dynamic tag storage, where the blocks that store tags may hold
+     * ordinary pages instead. The destination must be able to have tags, and its block must hold no pages.
      */
     static Plan evacuate(Pfn folio) {
         return sequence(
-                move(folio, (m, page) -> m.taggable(page) && m.empty(m.block(page))), take(new Migrate.Finish(folio)));
+                moveIsolated(folio, (m, page) -> m.taggable(page) && m.empty(m.block(page))), runOp(new Migrate.Finish(folio)));
     }
 
     /**
      * The steps between isolation and the end of a migration: unmap, copy, move or undo, and remap.
      *
-     * @param wanted whether a frame may be the destination
+     * @param isAllowedDestination selects the frames to which the folio may move
      */
-    private static Plan move(Pfn folio, BiPredicate<Machine, Pfn> wanted) {
-        return given(m -> {
+    private static Plan moveIsolated(Pfn folio, BiPredicate<Machine, Pfn> isAllowedDestination) {
+        return withState(m -> {
             Rmap rmap = Rmap.of(m, folio);
-            Plan copy = Allocation.folio(m.folio(folio).order(), wanted, to -> new Migrate.Copy(folio, to));
+            Plan copy = Allocation.withFreeFolio(m.folio(folio).order(), isAllowedDestination, to -> new Migrate.Copy(folio, to));
             return sequence(
                     unmap(rmap),
-                    // A copy to a null page stands for a failed allocation.
-                    first(orFailing(copy, take(new Migrate.Copy(folio, null))), DONE),
-                    attempt(new Migrate.Move(folio, /* busy= */ false)),
-                    attempt(new Migrate.Undo(folio)),
+                    ifPossible(orInjectedFailure(copy, runOp(new Migrate.Copy(folio, Allocation.FAILED)))),
+                    runOpIfPossible(new Migrate.Move(folio, /* busy= */ false)),
+                    runOpIfPossible(new Migrate.Undo(folio)),
                     remap(rmap));
         });
     }
@@ -130,22 +107,22 @@ final class MigrationPlans {
      * if the folio is free, pinned, or no larger than that order.
      */
     static Plan split(Pfn page, int order) {
-        return given(m -> {
+        return withState(m -> {
             if (m.free(page) || m.folio(page).order() <= order || m.pinsOfFolio(page) > 0) {
-                return NEVER;
+                return CANNOT_RUN;
             }
             Rmap rmap = Rmap.of(m, page);
             // Isolate and unmap the folio, split it, map the pieces again, and release each piece.
             return sequence(
-                    take(new Migrate.Isolate(rmap.head())),
-                    isPartlyTagged(m, rmap.head()) ? meets(PlanLimit.SPLIT_OF_PARTLY_TAGGED) : DONE,
+                    runOp(new Migrate.Isolate(rmap.head())),
+                    isPartlyTagged(m, rmap.head()) ? recordModelLimit(PlanLimit.SPLIT_OF_PARTLY_TAGGED) : DO_NOTHING,
                     splitPmds(rmap),
                     unmap(rmap),
-                    attempt(new Split(rmap.head(), /* busy= */ false, order, /* uneven= */ false)),
+                    runOpIfPossible(new Split(rmap.head(), /* busy= */ false, order, /* uneven= */ false)),
                     // Linux usually maps the zero page in place of each zero-filled piece.
-                    prefer(rmap.walk((mm, va) -> attempt(new ZeroPage.Remap(mm, va))), DONE),
+                    usually(rmap.walk((mm, va) -> runOpIfPossible(new ZeroPage.Remap(mm, va)))),
                     remap(rmap),
-                    forEach(afterSplit -> m.pagesOf(page), piece -> attempt(new Migrate.Finish(piece))));
+                    forEach(afterSplit -> m.pagesOf(page), piece -> runOpIfPossible(new Migrate.Finish(piece))));
         });
     }
 
@@ -156,7 +133,7 @@ final class MigrationPlans {
 
     /** Turns each PMD mapping of a folio into PTEs. */
     static Plan splitPmds(Rmap rmap) {
-        return rmap.walk((mm, va) -> attempt(new Pmd.Split(mm, va, /* freeze= */ false)));
+        return rmap.walk((mm, va) -> runOpIfPossible(new Pmd.Split(mm, va, /* freeze= */ false)));
     }
 
     /**
@@ -165,9 +142,9 @@ final class MigrationPlans {
      */
     private static Plan unmap(Rmap rmap) {
         // At the first address where that is possible, unmap a whole PMD, or else one PTE.
-        Plan unmapNext = rmap.atFirst((mm, va) -> first(take(new Pmd.Unmap(mm, va)), take(new Migrate.Unmap(mm, va))));
-        Plan unmapAllUnlessPinned = repeat(when(m -> m.pinsOfFolio(rmap.head()) == 0, unmapNext, NEVER));
-        Plan singleAttempt = first(unmapNext, DONE);
+        Plan unmapNext = rmap.atFirstPossibleAddress((mm, va) -> firstThatCanRun(runOp(new Pmd.Unmap(mm, va)), runOp(new Migrate.Unmap(mm, va))));
+        Plan unmapAllUnlessPinned = repeat(when(m -> m.pinsOfFolio(rmap.head()) == 0, unmapNext, CANNOT_RUN));
+        Plan singleAttempt = ifPossible(unmapNext);
         return sequence(unmapAllUnlessPinned, singleAttempt);
     }
 
@@ -176,6 +153,6 @@ final class MigrationPlans {
         return repeatWhile(
                 rmap::hasMigrationEntries,
                 // At the first address where that is possible, remap a whole PMD, or else one PTE.
-                rmap.atFirst((mm, va) -> first(take(new Pmd.Remap(mm, va)), take(new Migrate.Remap(mm, va)))));
+                rmap.atFirstPossibleAddress((mm, va) -> firstThatCanRun(runOp(new Pmd.Remap(mm, va)), runOp(new Migrate.Remap(mm, va)))));
     }
 }

@@ -4,11 +4,12 @@ import dev.pagetwin.spec.Machine;
 import java.util.List;
 
 /**
- * The operations of the specification that a call of a litmus test still has to take.
+ * The operations of the specification that a call of a litmus test still has to run. {@link CallPlans} gives the plan
+ * of each call, and {@link Plans} has the combinators from which plans are built.
  *
- * <p>Whoever runs a plan asks for its {@link #next} moves, picks one, takes that move's operation, and continues with
+ * <p>To run a plan, ask for its {@link #next}, pick one, apply that move's operation, and continue with the move's
  * {@link PlanMove#rest}. A plan is immutable, and looks at the machine anew before each operation, so another task may
- * change the machine in between. {@link Plans} has the combinators from which plans are built.
+ * change the machine in between.
  */
 @FunctionalInterface
 public interface Plan {
@@ -16,5 +17,5 @@ public interface Plan {
      * Returns the possible next moves in this state. The list is empty if an operation that the plan needs is not
      * enabled.
      */
-    List<PlanMove> next(Machine m, Choosing choosing);
+    List<PlanMove> next(Machine m, Choosing kernel);
 }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
+import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
 
 import dev.pagetwin.spec.op.Op;
@@ -12,7 +12,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * One possible next move of a {@link Plan}: at most one operation, and the plan that remains after it.
  *
  * @param remarks what the call has shown since its last operation
- * @param op an enabled operation, or null if the call has ended or {@link #waits}
+ * @param op an enabled operation, or null if the call has ended or is waiting
  * @param rest the plan after the operation
  */
 public record PlanMove(List<Remark> remarks, @Nullable Op op, Plan rest) {
@@ -27,12 +27,12 @@ public record PlanMove(List<Remark> remarks, @Nullable Op op, Plan rest) {
     }
 
     /** Whether this part of a plan is complete, so that the next part begins. */
-    boolean completes() {
-        return op == null && rest == DONE;
+    boolean completesPart() {
+        return op == null && rest == DO_NOTHING;
     }
 
     /** Returns this move with earlier remarks put in front of its own. */
-    PlanMove after(List<Remark> earlier) {
+    PlanMove withEarlierRemarks(List<Remark> earlier) {
         if (earlier.isEmpty()) {
             return this;
         }

@@ -1,9 +1,10 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
+import static dev.pagetwin.checker.litmus.plan.Plans.withStateAndKernel;
+import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.either;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.meets;
+import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;
@@ -19,17 +20,9 @@ import java.util.List;
 /**
  * Builds the {@link Plan} that reads neighbouring pages along with the page of a swap fault ({@code swapin_readahead}).
  * The model cannot predict which: Linux sizes its window by earlier hits, and its slots are in another order than the
- * model's. So for each neighbour the plan offers both to read it and to leave it.
+ * model's. So for each neighbour the plan explores both reading it and leaving it in swap.
  *
- * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
- * state. This file builds plans with these combinators of {@link Plans}:
- *
- * <ul>
- *   <li>{@code DONE} does nothing.
- *   <li>{@code forEach(m -> items, item -> plan)} runs one plan for each item in turn.
- *   <li>{@code either(a, b)} explores both {@code a} and {@code b}, since Linux may do either.
- *   <li>{@code meets(limit)} records that the model is known to differ from Linux here, and goes on.
- * </ul>
+ * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
  *
  * @param va the address of the fault
  */
@@ -38,26 +31,27 @@ record ReadaheadPlans(MmId mm, Va va) {
     private static final int WINDOW = 8;
 
     /** Each neighbour doubles the number of outcomes. With more than this, none is read, and a limit is recorded. */
-    private static final int MOST_NEIGHBOURS = 3;
+    private static final int MAX_NEIGHBOURS = 3;
 
     /** What follows the read of a fault's own page into the swap cache. */
     Plan afterRead() {
-        // This lambda is itself a plan. "choosing" describes the kernel under test: its release and its readahead.
-        return (m, choosing) -> plan(m, choosing).next(m, choosing);
+        return withStateAndKernel(this::readNeighbours);
     }
 
-    private Plan plan(Machine m, Choosing choosing) {
+    private Plan readNeighbours(Machine m, Choosing kernel) {
         boolean isSynchronous = m.bounds().profile().device() == Profile.Device.SYNC;
         // On a synchronous device, readahead changes later anonymous faults: they no longer bypass the swap cache.
         boolean changesFaults =
                 isSynchronous && m.mms().any(space -> space.ptes().any(Pte.Swap.class::isInstance));
         PlanLimit limit = changesFaults ? PlanLimit.WIDE_READAHEAD_FROM_RAM : PlanLimit.WIDE_READAHEAD;
         // Linux 7.3 reads nothing ahead from a synchronous device.
-        if (isSynchronous && choosing.isRecent() || choosing.hasMet(limit)) {
-            return DONE;
+        boolean hasNoReadahead = isSynchronous && kernel.isRecent();
+        // Once the run has met the limit, the facts that readahead affects are unknown anyway.
+        if (hasNoReadahead || kernel.hasMet(limit)) {
+            return DO_NOTHING;
         }
         boolean isShmem = m.offset(mm, va) != null;
-        List<SlotId> slots = switch (choosing.readahead()) {
+        List<SlotId> slots = switch (kernel.readahead()) {
             case NONE -> List.of();
             case BY_ADDRESS -> isShmem ? m.bounds().slotIds() : slotsNearby(m);
             case BY_SLOT -> m.bounds().slotIds();
@@ -65,15 +59,15 @@ record ReadaheadPlans(MmId mm, Va va) {
         List<SlotId> neighbours = slots.stream()
                 .distinct()
                 .filter(slot -> isOnlyOnDevice(m, slot))
-                .limit(MOST_NEIGHBOURS + 1)
+                .limit(MAX_NEIGHBOURS + 1)
                 .toList();
-        if (neighbours.size() > MOST_NEIGHBOURS) {
-            return meets(limit);
+        if (neighbours.size() > MAX_NEIGHBOURS) {
+            return recordModelLimit(limit);
         }
         // For each neighbour, explore both leaving it in swap and reading it.
         return forEach(
                 now -> neighbours,
-                slot -> either(DONE, Allocation.forSwapRead(slot, 0, page -> new Readahead(slot, page))));
+                slot -> either(DO_NOTHING, Allocation.withFolioForSwapRead(slot, /* order= */ 0, page -> new Readahead(slot, page))));
     }
 
     /** The swap slots of the PTEs that lie within a readahead window of the fault. */

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
-import static dev.pagetwin.checker.litmus.plan.Plans.first;
+import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
+import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.given;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 import static dev.pagetwin.checker.litmus.plan.Plans.hiddenChoice;
 
 import dev.pagetwin.spec.Machine;
@@ -22,17 +22,7 @@ import java.util.function.BiPredicate;
  * builds {@link Plan}s that visit them. The record holds only a range of PFNs, so it still covers the same pages
  * after the folio has been split.
  *
- * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
- * state. This file builds plans with these combinators of {@link Plans}:
- *
- * <ul>
- *   <li>{@code DONE} does nothing.
- *   <li>{@code forEach(m -> items, item -> plan)} runs one plan for each item in turn.
- *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
- *   <li>{@code first(a, b)} runs {@code a} if it can run, and otherwise {@code b}.
- *   <li>{@code byRelease(a, b)} runs {@code a} for Linux 6.12, and {@code b} for Linux 7.3.
- *   <li>{@code hiddenChoice(key, plans)} explores the plans among which Linux picks by state that the model lacks.
- * </ul>
+ * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
  *
  * @param head the folio's first PFN
  * @param pages the number of its pages
@@ -59,7 +49,7 @@ record Rmap(Pfn head, int pages) {
     }
 
     /** The number of the first virtual page that maps the folio; 0 if there is none. */
-    int firstAddress(Machine m) {
+    int firstMappedPageIndex(Machine m) {
         return addresses(m).stream()
                 .mapToInt(address -> address.va().index())
                 .findFirst()
@@ -83,12 +73,12 @@ record Rmap(Pfn head, int pages) {
      * {@link #isShared}. Linux 6.12 only estimates: the folio seems shared if it has more mappings than pages, or if
      * its first page has several mappings.
      */
-    Plan ifSeemsShared(Plan shared, Plan exclusive) {
-        return given(m -> {
-            Plan older = addresses(m).size() > pages || m.mappings(head) > 1 ? shared : exclusive;
-            Plan recent = isShared(m) ? shared : exclusive;
+    Plan ifSeemsSharedElse(Plan shared, Plan exclusive) {
+        return withState(m -> {
+            Plan onLinux612 = addresses(m).size() > pages || m.mappings(head) > 1 ? shared : exclusive;
+            Plan onLinux73 = isShared(m) ? shared : exclusive;
             // If both releases agree, there is no choice to explore.
-            return older == recent ? recent : Plans.byRelease(older, recent);
+            return onLinux612 == onLinux73 ? onLinux73 : Plans.onLinux612Or73(onLinux612, onLinux73);
         });
     }
 
@@ -143,7 +133,7 @@ record Rmap(Pfn head, int pages) {
 
     /** Runs a plan once at each address. */
     Plan walk(BiFunction<MmId, Va, Plan> plan) {
-        return given(m -> visit(addresses(m), plan));
+        return withState(m -> visit(addresses(m), plan));
     }
 
     /** As {@link #walk}, but ends at the first locked VMA, as {@code try_to_unmap_one} does. */
@@ -152,23 +142,22 @@ record Rmap(Pfn head, int pages) {
     }
 
     /**
-     * As {@link #walk}, but stops after the first address for which {@code ends} holds. The order of the walk then
+     * As {@link #walk}, but stops after the first address for which {@code endsWalk} holds. The order of the walk then
      * matters, so the plan explores every order that {@link WalkOrder} allows.
      */
-    Plan walkUntil(BiPredicate<Machine, Address> ends, BiFunction<MmId, Va, Plan> plan) {
-        return given(m -> {
+    Plan walkUntil(BiPredicate<Machine, Address> endsWalk, BiFunction<MmId, Va, Plan> plan) {
+        return withState(m -> {
             List<Address> addresses = addresses(m);
-            if (addresses.stream().noneMatch(address -> ends.test(m, address))) {
+            if (addresses.stream().noneMatch(address -> endsWalk.test(m, address))) {
                 return visit(addresses, plan);
             }
-            // Each element of order.walks() lists the addresses that one possible walk visits.
-            WalkOrder order = WalkOrder.of(m, addresses, address -> ends.test(m, address));
+            WalkOrder order = WalkOrder.of(m, addresses, address -> endsWalk.test(m, address));
             boolean isLarge = pages > 1;
             List<Plan> walks =
-                    order.walks(isLarge).stream().map(walk -> visit(walk, plan)).toList();
+                    order.possibleWalks(isLarge).stream().map(walk -> visit(walk, plan)).toList();
             // The order depends on kernel state that the model lacks, so each possible walk is explored. Within one
             // call, choices with equal keys come out the same. So folios in the same VMAs are walked in the same order.
-            return hiddenChoice(List.of(order.vmas(), isLarge), walks);
+            return hiddenChoice(List.of(order.stops(), isLarge), walks);
         });
     }
 
@@ -176,16 +165,16 @@ record Rmap(Pfn head, int pages) {
     private Plan visit(List<Address> addresses, BiFunction<MmId, Va, Plan> plan) {
         return forEach(
                 now -> addresses,
-                address -> given(
-                        m -> mapsFolio(m, address.mm(), address.va()) ? plan.apply(address.mm(), address.va()) : DONE));
+                address -> withState(
+                        m -> mapsFolio(m, address.mm(), address.va()) ? plan.apply(address.mm(), address.va()) : DO_NOTHING));
     }
 
     /**
      * Runs a plan at the first address where it can run. The addresses are looked up anew each time, so repeating this
      * plan also finds the mappings that fork or mremap adds meanwhile.
      */
-    Plan atFirst(BiFunction<MmId, Va, Plan> plan) {
-        return given(m -> first(addresses(m).stream()
+    Plan atFirstPossibleAddress(BiFunction<MmId, Va, Plan> plan) {
+        return withState(m -> firstThatCanRun(addresses(m).stream()
                 .map(address -> plan.apply(address.mm(), address.va()))
                 .toArray(Plan[]::new)));
     }

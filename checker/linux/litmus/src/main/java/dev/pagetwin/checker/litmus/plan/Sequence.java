@@ -12,36 +12,36 @@ import java.util.List;
  *
  * @param current what is left of the part that is running
  * @param parts all parts of the sequence
- * @param from the index of the part that follows {@code current}
+ * @param nextPart the index of the part that follows {@code current}
  */
-record Sequence(Plan current, Plan[] parts, int from) implements Plan {
+record Sequence(Plan current, Plan[] parts, int nextPart) implements Plan {
     /**
-     * Walks through the parts until each way has found an operation, or has ended. A part that completes without an
-     * operation may still have made remarks, which are carried over to the next part.
+     * Goes through the parts until each branch of the plan has come to an operation, is waiting, or has ended. A part
+     * that completes without an operation may still have made remarks, which are carried over to the next part.
      */
     @Override
-    public List<PlanMove> next(Machine m, Choosing choosing) {
+    public List<PlanMove> next(Machine m, Choosing kernel) {
         List<PlanMove> moves = new ArrayList<>();
-        // For each distinct way to reach the part, the remarks that were made on that way.
-        List<List<Remark>> remarkHistories = List.of(List.of());
-        for (int index = from; index <= parts.length && !remarkHistories.isEmpty(); index++) {
-            Plan part = index == from ? current : parts[index - 1];
-            List<List<Remark>> completed = new ArrayList<>();
-            for (PlanMove moveOfPart : part.next(m, choosing)) {
-                for (List<Remark> earlier : remarkHistories) {
-                    PlanMove move = moveOfPart.after(earlier);
-                    boolean isLastPart = index == parts.length;
-                    boolean waitsOrReturns = move.op() == null && !move.completes();
-                    if (isLastPart || waitsOrReturns) {
+        // For each distinct branch that reaches the running part, the remarks that the branch has made so far.
+        List<List<Remark>> remarksByBranch = List.of(List.of());
+        for (int following = nextPart; following <= parts.length && !remarksByBranch.isEmpty(); following++) {
+            Plan running = following == nextPart ? current : parts[following - 1];
+            boolean isLastPart = following == parts.length;
+            List<List<Remark>> remarksForFollowingPart = new ArrayList<>();
+            for (PlanMove moveOfPart : running.next(m, kernel)) {
+                for (List<Remark> earlier : remarksByBranch) {
+                    PlanMove move = moveOfPart.withEarlierRemarks(earlier);
+                    boolean waitsOrEndsCall = move.op() == null && !move.completesPart();
+                    if (isLastPart || waitsOrEndsCall) {
                         moves.add(move);
                     } else if (move.op() != null) {
-                        moves.add(new PlanMove(move.remarks(), move.op(), new Sequence(move.rest(), parts, index)));
-                    } else if (!completed.contains(move.remarks())) {
-                        completed.add(move.remarks());
+                        moves.add(new PlanMove(move.remarks(), move.op(), new Sequence(move.rest(), parts, following)));
+                    } else if (!remarksForFollowingPart.contains(move.remarks())) {
+                        remarksForFollowingPart.add(move.remarks());
                     }
                 }
             }
-            remarkHistories = completed;
+            remarksByBranch = remarksForFollowingPart;
         }
         return moves;
     }

@@ -7,10 +7,9 @@ import java.util.function.Predicate;
 /**
  * The simplest {@link Choosing}: each call does what it asks for, and no allocation fails.
  *
- * @param release whether the kernel has an operation
- * @param isRecent whether the policy is that of Linux 7.3, and not that of 6.12
+ * @param isLinux73 whether the policy is that of Linux 7.3, and not that of 6.12
  */
-public record UsualChoices(Predicate<Op> release, boolean isRecent) implements Choosing {
+public record UsualChoices(Predicate<Op> kernelHasOperation, boolean isLinux73) implements Choosing {
     /** The operations and the policy of a release. */
     public static UsualChoices of(LinuxRelease release) {
         return new UsualChoices(release::takes, release == LinuxRelease.LINUX_7_3);
@@ -18,7 +17,12 @@ public record UsualChoices(Predicate<Op> release, boolean isRecent) implements C
 
     @Override
     public boolean takes(Op op) {
-        return release.test(op);
+        return kernelHasOperation.test(op);
+    }
+
+    @Override
+    public boolean isRecent() {
+        return isLinux73;
     }
 
     @Override

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
+import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
-import static dev.pagetwin.checker.litmus.plan.Plans.given;
-import static dev.pagetwin.checker.litmus.plan.Plans.returns;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
+import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
 import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
-import static dev.pagetwin.checker.litmus.plan.Plans.show;
+import static dev.pagetwin.checker.litmus.plan.Plans.report;
 
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.spec.Machine;
@@ -28,32 +28,21 @@ import java.util.function.Predicate;
  * A range of virtual pages in one process. Its methods build a {@link Plan} that runs over the range: page by page,
  * folio by folio, or in parts between holes, as the system calls do.
  *
- * <p>A plan lists the operations of the specification that Linux takes for a call. Below, {@code m} is the model's
- * state. This file builds plans with these combinators of {@link Plans}:
- *
- * <ul>
- *   <li>{@code DONE} does nothing.
- *   <li>{@code WAIT} waits for another task.
- *   <li>{@code sequence(a, b)} runs {@code a} and then {@code b}.
- *   <li>{@code forEach(m -> items, item -> plan)} runs one plan for each item in turn.
- *   <li>{@code given(m -> plan)} builds a plan only when it is reached, from the state at that time.
- *   <li>{@code show(kind, value)} adds a value to the outcome of the call.
- *   <li>{@code returns(result)} ends the call with that result.
- * </ul>
+ * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
  *
  * @param va the first page
  * @param len the number of pages
  */
-record Span(MmId mm, Va va, int len) {
-    static Span of(Call call) {
-        return new Span(MmId.of(call.mm()), Va.of(call.va()), call.len());
+record PageRange(MmId mm, Va va, int len) {
+    static PageRange of(Call call) {
+        return new PageRange(MmId.of(call.mm()), Va.of(call.va()), call.len());
     }
 
     /**
      * The range of the private VMA around a page. The model keeps attributes for each page, so a VMA is a run of pages
      * with equal attributes.
      */
-    static Span ofVma(Machine m, MmId mm, Va va) {
+    static PageRange ofVma(Machine m, MmId mm, Va va) {
         IdMap<Va, Vma> vmas = m.mm(mm).vmas();
         int first = va.index();
         int end = va.index() + 1;
@@ -63,7 +52,7 @@ record Span(MmId mm, Va va, int len) {
         while (end < m.bounds().vas() && Objects.equals(vmas.get(Va.of(end)), vmas.get(va))) {
             end++;
         }
-        return new Span(mm, Va.of(first), end - first);
+        return new PageRange(mm, Va.of(first), end - first);
     }
 
     List<Va> pages() {
@@ -71,17 +60,17 @@ record Span(MmId mm, Va va, int len) {
         return Va.first(va.index() + len).subList(va.index(), va.index() + len);
     }
 
-    Plan eachPage(Function<Va, Plan> plan) {
+    Plan forEachPage(Function<Va, Plan> plan) {
         return forEach(m -> pages(), plan);
     }
 
-    /** Runs a plan for the first page of each folio that is mapped here. */
-    Plan eachFolio(Function<Pfn, Plan> plan) {
+    /** Runs a plan for each folio that is mapped in this range. The plan gets the PFN of the head page. */
+    Plan forEachFolio(Function<Pfn, Plan> plan) {
         return forEach(m -> folios(m).stream().distinct().toList(), plan);
     }
 
     /** Whether one VMA maps all of a folio here, in order. Only then does madvise(2) see it as one batch. */
-    boolean mapsWhole(Machine m, Pfn folio) {
+    boolean mapsWholeFolio(Machine m, Pfn folio) {
         int size = m.pagesOf(folio).size();
         List<Va> possibleStarts = pages().subList(0, Math.max(0, len - size + 1));
         return possibleStarts.stream().anyMatch(start -> mapsFolioFrom(m.mm(mm), start, folio, size));
@@ -116,23 +105,23 @@ record Span(MmId mm, Va va, int len) {
      * Runs a plan on the mapped parts, as madvise(2) does. A VMA that {@code refuses} ends the call with EINVAL. A hole
      * is skipped, but makes the result ENOMEM.
      */
-    Plan advise(Predicate<Vma> refuses, Function<Span, Plan> plan) {
-        return eachPart(refuses, plan, show(Remark.Kind.RESULT, "ENOMEM"));
+    Plan adviseMappedParts(Predicate<Vma> refuses, Function<PageRange, Plan> plan) {
+        return forEachPart(refuses, plan, report(Remark.Kind.RESULT, "ENOMEM"));
     }
 
-    /** As mprotect(2): the first hole ends the call with ENOMEM. */
-    Plan untilHole(Function<Span, Plan> plan) {
-        return eachPart(vma -> false, plan, returns("ENOMEM"));
+    /** Runs a plan on the pages before the first hole, as mprotect(2) does. A hole ends the call with ENOMEM. */
+    Plan forMappedPartUpToHole(Function<PageRange, Plan> plan) {
+        return forEachPart(vma -> false, plan, endCallWith("ENOMEM"));
     }
 
-    /** As munmap(2): holes do not matter. */
-    Plan whereMapped(Function<Span, Plan> plan) {
-        return eachPart(vma -> false, plan, DONE);
+    /** Runs a plan on each mapped part, and ignores the holes, as munmap(2) does. */
+    Plan forEachMappedPart(Function<PageRange, Plan> plan) {
+        return forEachPart(vma -> false, plan, DO_NOTHING);
     }
 
     /** Runs a plan for each VMA's part of these pages. */
-    Plan eachVma(BiFunction<Vma, Span, Plan> plan) {
-        return given(m -> {
+    Plan forEachVma(BiFunction<Vma, PageRange, Plan> plan) {
+        return withState(m -> {
             IdMap<Va, Vma> vmas = m.mm(mm).vmas();
             Vma vma = vmas.get(va);
             // Count the pages in the first VMA. vma.plus(n) is what that VMA's attributes are n pages further on.
@@ -141,8 +130,8 @@ record Span(MmId mm, Va va, int len) {
                 size++;
             }
             return sequence(
-                    vma == null ? DONE : plan.apply(vma, new Span(mm, va, size)),
-                    size == len ? DONE : new Span(mm, va.plus(size), len - size).eachVma(plan));
+                    vma == null ? DO_NOTHING : plan.apply(vma, new PageRange(mm, va, size)),
+                    size == len ? DO_NOTHING : new PageRange(mm, va.plus(size), len - size).forEachVma(plan));
         });
     }
 
@@ -150,8 +139,8 @@ record Span(MmId mm, Va va, int len) {
      * Goes through the range part by part. A part is either a hole or a run of VMAs that do not refuse the call.
      * {@code atHole} runs for a hole, and {@code plan} for the other parts. A refusing VMA ends the call with EINVAL.
      */
-    private Plan eachPart(Predicate<Vma> refuses, Function<Span, Plan> plan, Plan atHole) {
-        return given(m -> {
+    private Plan forEachPart(Predicate<Vma> refuses, Function<PageRange, Plan> plan, Plan atHole) {
+        return withState(m -> {
             if (m.mmapLocked(mm)) {
                 return WAIT;
             }
@@ -162,11 +151,11 @@ record Span(MmId mm, Va va, int len) {
             int size = (int) pages().stream().takeWhile(isInFirstPart).count();
             if (size == 0) {
                 // The very first page is in a VMA that refuses the call.
-                return returns("EINVAL");
+                return endCallWith("EINVAL");
             }
             return sequence(
-                    startsWithHole ? atHole : plan.apply(new Span(mm, va, size)),
-                    size == len ? DONE : new Span(mm, va.plus(size), len - size).eachPart(refuses, plan, atHole));
+                    startsWithHole ? atHole : plan.apply(new PageRange(mm, va, size)),
+                    size == len ? DO_NOTHING : new PageRange(mm, va.plus(size), len - size).forEachPart(refuses, plan, atHole));
         });
     }
 }

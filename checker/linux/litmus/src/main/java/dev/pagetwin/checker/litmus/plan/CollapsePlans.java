@@ -1,0 +1,142 @@
+package dev.pagetwin.checker.litmus.plan;
+
+import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.usually;
+import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
+import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
+import static dev.pagetwin.checker.litmus.plan.Plans.either;
+import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
+import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
+import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
+import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.report;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.when;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.large.Collapse;
+import dev.pagetwin.spec.op.swap.Readahead;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Builds the {@link Plan} of {@code MADV_COLLAPSE}, which copies the small pages of each PMD-sized range into one THP.
+ *
+ * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ */
+final class CollapsePlans {
+    private CollapsePlans() {}
+
+    /**
+     * {@code MADV_COLLAPSE} on each aligned range of a PMD's size. The result is reported as unknown, since the model
+     * does not tell Linux's reasons for a refusal apart.
+     */
+    static Plan collapse(PageRange range, FolioSizes sizes) {
+        int pmdOrder = sizes.pmd() ? sizes.order() : Bounds.MAX_ORDER;
+        int end = range.va().index() + range.len();
+        List<Va> pmdStarts = range.pages().stream()
+                .filter(va -> Bounds.aligned(va.index(), pmdOrder, end))
+                .toList();
+        return sequence(
+                report(Remark.Kind.RESULT, Remark.UNKNOWN),
+                forEach(m -> pmdStarts, va -> usually(collapseOnePmd(range.mm(), va, pmdOrder, sizes))));
+    }
+
+    /**
+     * Collapses one aligned range. The pages are swapped in and copied to a large folio, or the collapse gives up at a
+     * page that needs I/O. Linux 6.12 also skips a range without a writable PTE, for example a range that is in swap or
+     * was just forked.
+     */
+    private static Plan collapseOnePmd(MmId mm, Va start, int order, FolioSizes sizes) {
+        List<Va> pages = new PageRange(mm, start, 1 << order).pages();
+        return withState(m -> {
+            boolean isShmem = m.offset(mm, start) != null;
+            if (isShmem) {
+                return unsupported("large shmem folios");
+            }
+            List<Plan> alternatives = new ArrayList<>();
+            // The collapse succeeds: all pages are swapped in and copied.
+            alternatives.add(sequence(faultInSwappedPages(mm, pages, sizes), copyToLargeFolio(mm, start, order)));
+            // Or the collapse gives up at one page: it swaps in the pages before, and only pmdStarts that page's read.
+            for (Va needingIo : firstAndLastNeedingIo(m, mm, pages)) {
+                List<Va> pagesBefore = pages.subList(0, pages.indexOf(needingIo));
+                alternatives.add(sequence(faultInSwappedPages(mm, pagesBefore, sizes), startRead(mm, needingIo)));
+            }
+            Plan collapse = either(alternatives.toArray(Plan[]::new));
+            boolean isEmpty = pages.stream().noneMatch(va -> m.mm(mm).ptes().has(va));
+            boolean hasWritablePte = pages.stream().anyMatch(va -> isWritable(m, mm, va));
+            // If the range has PTEs but no writable PTE, Linux 6.12 does nothing and Linux 7.3 collapses it.
+            return isEmpty || hasWritablePte ? collapse : onLinux612Or73(DO_NOTHING, collapse);
+        });
+    }
+
+    private static boolean isWritable(Machine m, MmId mm, Va va) {
+        Pte.Present pte = m.mm(mm).present(va);
+        return pte != null && pte.prot().writable();
+    }
+
+    /**
+     * The pages at which the plan lets a collapse give up. Linux may give up at any page whose read from an
+     * asynchronous device has not ended. Each alternative costs an expensive run with a THP, so only the first and the
+     * last of these pages are tried.
+     */
+    private static List<Va> firstAndLastNeedingIo(Machine m, MmId mm, List<Va> pages) {
+        List<Va> needingIo =
+                pages.stream().filter(va -> slotNeedingIo(m, mm, va) != null).toList();
+        return needingIo.size() <= 2 ? needingIo : List.of(needingIo.get(0), needingIo.get(needingIo.size() - 1));
+    }
+
+    /** The slot of a page, if a fault would have to wait for its I/O. Otherwise null. A page of zeros needs no I/O. */
+    private static @Nullable SlotId slotNeedingIo(Machine m, MmId mm, Va va) {
+        Pte.Swap entry = m.mm(mm).swap(va);
+        if (entry == null || m.bounds().profile().device() == Profile.Device.SYNC) {
+            return null;
+        }
+        boolean needsRead =
+                m.cachedAt(entry.slot()) == null && m.slot(entry.slot()).data() != 0;
+        return needsRead ? entry.slot() : null;
+    }
+
+    /** Takes a read fault on each of the pages that is in swap. */
+    private static Plan faultInSwappedPages(MmId mm, List<Va> pages, FolioSizes sizes) {
+        return forEach(m -> pages, va -> faultInIfSwapped(mm, va, sizes));
+    }
+
+    private static Plan faultInIfSwapped(MmId mm, Va va, FolioSizes sizes) {
+        FaultPlans faults = new FaultPlans(mm, va, /* write= */ false, sizes, /* afterFailedAllocation= */ DO_NOTHING);
+        return when(m -> m.mm(mm).swap(va) != null, faults.thenAccess(DO_NOTHING, ignoredSignal -> DO_NOTHING));
+    }
+
+    /** Reads a page into the swap cache, and does not map it. */
+    private static Plan startRead(MmId mm, Va va) {
+        return withState(m -> {
+            SlotId slot = slotNeedingIo(m, mm, va);
+            if (slot == null) {
+                return DO_NOTHING;
+            }
+            Plan read = Allocation.withFolioForSwapRead(slot, /* order= */ 0, page -> new Readahead(slot, page));
+            // If the read is possible, it is followed by the readahead of neighbouring pages.
+            return ifPossible(sequence(read, new ReadaheadPlans(mm, va).afterRead()));
+        });
+    }
+
+    /** Allocates the large folio, copies the pages into it, and maps it. The allocation may fail by injection. */
+    private static Plan copyToLargeFolio(MmId mm, Va start, int order) {
+        Plan allocate = Allocation.withFreeFolio(order, page -> new Collapse(mm, start, order, page, /* busy= */ false));
+        Plan failToAllocate = runOp(new Collapse(mm, start, order, Allocation.FAILED, /* busy= */ false));
+        Plan install = sequence(runOp(new Collapse.Install(mm)), recordModelLimit(PlanLimit.COLLAPSE_TO_PMD));
+        // Each of the three steps is skipped if it cannot run, for example after the allocation has failed.
+        Plan allocateOrFail = orInjectedFailure(ifPossible(allocate), failToAllocate);
+        return sequence(allocateOrFail, runOpIfPossible(new Collapse.Copy(mm)), ifPossible(install));
+    }
+}

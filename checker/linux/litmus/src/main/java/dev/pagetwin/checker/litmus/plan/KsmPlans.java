@@ -1,0 +1,86 @@
+package dev.pagetwin.checker.litmus.plan;
+
+import static dev.pagetwin.checker.litmus.plan.Plans.usually;
+import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
+import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
+import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.usuallyIf;
+import static dev.pagetwin.checker.litmus.plan.Plans.when;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.fork.Ksm;
+import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Builds the {@link Plan}s of kernel samepage merging (KSM): one scan of ksmd over a range, and the unmerging of a
+ * range.
+ *
+ * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ */
+final class KsmPlans {
+    private KsmPlans() {}
+
+    /**
+     * One KSM scan: write-protects the pages that have equal data, and merges them. ksmd notices a duplicate when it
+     * comes to the second of the equal pages, so it keeps the second page and merges the others into it.
+     */
+    static Plan merge(PageRange range) {
+        return sequence(
+                range.forEachFolio(KsmPlans::giveUpIfLarge),
+                range.forEachPage(va -> protectIfDuplicate(range, va)),
+                range.forEachPage(va -> mergeIntoSecondEqualPage(range, va)));
+    }
+
+    private static Plan giveUpIfLarge(Pfn folio) {
+        return usuallyIf(m -> m.pagesOf(folio).size() > 1, unsupported("KSM on large folios"));
+    }
+
+    private static Plan protectIfDuplicate(PageRange range, Va va) {
+        Plan protect = runOp(new Ksm.Protect(range.mm(), va, /* busy= */ false));
+        return usuallyIf(m -> equalPages(m, range, va).size() > 1, protect);
+    }
+
+    private static Plan mergeIntoSecondEqualPage(PageRange range, Va va) {
+        return withState(m -> {
+            List<Pfn> equal = equalPages(m, range, va);
+            return equal.size() < 2 ? DO_NOTHING : usually(runOp(new Ksm.Merge(range.mm(), va, equal.get(1))));
+        });
+    }
+
+    /**
+     * The untagged pages of the range that have the same data as the page at {@code va}, including that page. Empty if
+     * that page is tagged.
+     */
+    private static List<Pfn> equalPages(Machine m, PageRange range, Va va) {
+        Page ownPage = m.mappedContent(range.mm(), va);
+        List<Pfn> equal = new ArrayList<>();
+        for (Va other : range.pages()) {
+            Pfn page = m.mm(range.mm()).page(other);
+            if (page != null
+                    && !ownPage.tagged()
+                    && !m.page(page).tagged()
+                    && m.page(page).data() == ownPage.data()) {
+                equal.add(page);
+            }
+        }
+        return equal;
+    }
+
+    /** {@code MADV_UNMERGEABLE}: gives each address that maps a KSM page a copy of its own. */
+    static Plan unmerge(PageRange range, FolioSizes sizes) {
+        return range.forEachPage(va -> withState(m -> {
+            Pfn page = m.mm(range.mm()).page(va);
+            // unshare() is the fault that copies the page. If its allocation fails, the call returns ENOMEM.
+            return page != null && m.folio(page).ksm()
+                    ? new FaultPlans(range.mm(), va, /* write= */ false, sizes, endCallWith("ENOMEM")).unshare()
+                    : DO_NOTHING;
+        }));
+    }
+}

@@ -1,0 +1,123 @@
+package dev.pagetwin.checker.litmus.plan;
+
+import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
+import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
+import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
+import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
+import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
+import static dev.pagetwin.checker.litmus.plan.Plans.repeat;
+import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.large.Batch;
+import dev.pagetwin.spec.op.vma.Mmap;
+import dev.pagetwin.spec.op.vma.Mremap;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+
+/**
+ * Builds the {@link Plan} of mremap(2). The plan imitates the executor, which makes the calls of a test on a real
+ * kernel: after an injected allocation failure, the call is made again.
+ *
+ * <p>In the specification, a long call begins with one operation, such as {@code Mremap}, which records the range.
+ * Further operations, such as {@code MovePte}, then each handle the next PTE or batch of that range, and are rejected
+ * once none is left.
+ *
+ * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ */
+final class MremapPlans {
+    private MremapPlans() {}
+
+    /**
+     * mremap: unmaps the destination, and moves the PTEs. After an injected failure the PTEs are moved back, and the
+     * call is made again.
+     */
+    static Plan mremap(Call call, PageRange range) {
+        MmId mm = range.mm();
+        boolean staysInPlace = call.get(Arg.TO) == call.va();
+        Va to = staysInPlace ? null : Va.of(call.get(Arg.TO));
+        Op begin = new Mremap(mm, range.va(), range.len(), call.destination().len(), to);
+        return withState(m -> {
+            Rejection rejection = begin.guard(m);
+            if (rejection != null) {
+                return switch (rejection) {
+                    case MMAP_LOCKED -> WAIT;
+                    case NOT_MAPPED -> endCallWith("EFAULT");
+                    case ALREADY_MAPPED -> endCallWith("ENOMEM");
+                    case OVERLAPS -> mremapInTwoMoves(m, call);
+                    default -> unsupported("an mremap that is " + rejection.text());
+                };
+            }
+            return moveRange(m, call, range, begin);
+        });
+    }
+
+    /** The steps of an mremap whose first operation, {@code begin}, is accepted in the state {@code m}. */
+    private static Plan moveRange(Machine m, Call call, PageRange range, Op begin) {
+        MmId mm = range.mm();
+        Op moveBatch = new Batch.Move(mm);
+        Plan moveOnePte = runOp(new Mremap.MovePte(mm, Op.Alloc.OK));
+        // After the failure, the same steps move the PTEs back.
+        Plan failAndRollBack =
+                sequence(runOp(new Mremap.MovePte(mm, Op.Alloc.FAILS)), VmaPlans.pteLoop(moveBatch, moveOnePte, Plans::repeat));
+        Plan afterFailure = sequence(failAndRollBack, mremap(call, range));
+        Plan afterSuccess =
+                call.has(Arg.DONTUNMAP) ? keepSourceMapped(range, m.mm(mm).vmas().at(range.va())) : DO_NOTHING;
+        Plan moveAll = VmaPlans.pteLoop(moveBatch, moveOnePte, moveNext -> moveOrFail(moveNext, afterSuccess, afterFailure));
+        // Begin the call, zap the old PTEs of the destination and of a truncated tail, and then move the PTEs.
+        return sequence(runOp(begin), VmaPlans.zapRemainingPtes(mm), repeat(runOp(new Mremap.Clear(mm))), moveAll);
+    }
+
+    /**
+     * Moves PTEs until none is left, and then runs {@code afterSuccess}. Before each PTE or batch, an injected failure
+     * may lead to {@code afterFailure} instead: in Linux, {@code move_page_tables} can fail wherever it needs a new
+     * page table.
+     */
+    private static Plan moveOrFail(Plan moveNext, Plan afterSuccess, Plan afterFailure) {
+        Plan moveOneAndGoOn = sequence(moveNext, withState(m -> moveOrFail(moveNext, afterSuccess, afterFailure)));
+        // Once no PTE is left, neither a move nor its failure can run, and afterSuccess follows.
+        return firstThatCanRun(orInjectedFailure(moveOneAndGoOn, afterFailure), afterSuccess);
+    }
+
+    /**
+     * {@code MREMAP_DONTUNMAP}: the source stays mapped and empty. The model maps it anew, which works only for a
+     * private anonymous VMA that is not locked and has no fork advice.
+     */
+    private static Plan keepSourceMapped(PageRange range, Vma vma) {
+        // This constructor makes a private anonymous VMA with no other attributes.
+        boolean canBeMappedAnew = vma.equals(new Vma(vma.prot(), vma.mte()));
+        return canBeMappedAnew
+                ? runOp(new Mmap(range.mm(), range.va(), range.len(), vma.prot(), vma.mte()))
+                : unsupported("dontunmap=yes on a shared, locked or advised VMA");
+    }
+
+    /**
+     * An mremap whose source and destination overlap. Linux refuses that, so the executor moves the pages to a
+     * temporary address, and from there to the destination. The plan uses the highest temporary address at which each
+     * page keeps its offset in a folio.
+     */
+    private static Plan mremapInTwoMoves(Machine m, Call call) {
+        int folioPages = 1 << m.bounds().order();
+        int pagesAbove = m.bounds().vas() - call.range().end();
+        int distance = pagesAbove / folioPages * folioPages; // rounded down to whole folios
+        int temporary = call.va() + distance;
+        Call toTemporary = call.with(Arg.TO, temporary).with(Arg.SHRINK, 0);
+        Call toDestination = call.with(Arg.VA, temporary);
+        PageRange temporaryRange = PageRange.of(toDestination);
+        boolean isFree = temporary >= call.destination().end()
+                && temporaryRange.pages().stream()
+                        .noneMatch(m.mm(temporaryRange.mm()).vmas()::has);
+        if (!isFree || call.has(Arg.GROW) || call.has(Arg.DONTUNMAP)) {
+            return unsupported("this mremap to an overlapping range");
+        }
+        return sequence(mremap(toTemporary, PageRange.of(call)), mremap(toDestination, temporaryRange));
+    }
+}

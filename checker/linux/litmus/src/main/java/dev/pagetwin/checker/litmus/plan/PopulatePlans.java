@@ -1,0 +1,137 @@
+package dev.pagetwin.checker.litmus.plan;
+
+import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
+import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
+import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
+import static dev.pagetwin.checker.litmus.plan.Plans.either;
+import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
+import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
+import static dev.pagetwin.checker.litmus.plan.Plans.withState;
+import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
+import static dev.pagetwin.checker.litmus.plan.Plans.when;
+
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.access.GupWrite;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.List;
+
+/**
+ * Builds the {@link Plan}s of the calls that fault pages in without accessing them: {@code MADV_POPULATE_READ} and
+ * {@code MADV_POPULATE_WRITE}, the populating part of mmap, mlock and mprotect, and {@code MADV_SOFT_OFFLINE}.
+ *
+ * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
+ *
+ * @param range the pages that the call names
+ * @param sizes the folio sizes that a fault may allocate
+ */
+record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
+    /** {@code MADV_POPULATE_READ} and {@code MADV_POPULATE_WRITE}. */
+    Plan populate(boolean write) {
+        return range.forMappedPartUpToHole(part -> part.forEachPage(va -> populatePage(va, write)));
+    }
+
+    /** Faults in one page for {@link #populate}. A failed allocation or a signal becomes an error. */
+    private Plan populatePage(Va va, boolean write) {
+        FaultPlans faults = new FaultPlans(range.mm(), va, write, sizes, endCallWith("ENOMEM"));
+        return faults.thenAccess(
+                write ? touchForWrite(va) : DO_NOTHING,
+                signalName -> endCallWith(signalName.equals("SIGBUS") ? "EFAULT" : "EINVAL"));
+    }
+
+    /**
+     * {@code mm_populate}, if the call has {@code populate=yes}. A writable private VMA gets write faults, and any
+     * other VMA gets read faults.
+     *
+     * @param onFailure runs for a page that cannot be faulted in
+     */
+    Plan populateIfAsked(Plan onFailure) {
+        Plan populate = range.forEachPage(va -> withState(m -> {
+            Vma vma = m.mm(range.mm()).vmas().get(va);
+            boolean write = vma != null && vma.prot().writable() && !vma.shared();
+            return faults(va, write).thenAccess(write ? touchForWrite(va) : DO_NOTHING, signalName -> onFailure);
+        }));
+        return call.has(Arg.POPULATE) ? populate : DO_NOTHING;
+    }
+
+    /**
+     * Runs an mprotect. If that makes a locked private VMA writable, Linux then breaks COW there with write faults,
+     * unless the VMA was locked with {@code MLOCK_ONFAULT}. The model does not record that flag, so the plan explores
+     * both possibilities.
+     */
+    Plan mprotectThenPopulateLocked(Plan mprotect) {
+        // Capture the states before and after the mprotect, to find the pages that it has made writable.
+        return withState(before -> sequence(mprotect, withState(after -> populateNewlyWritable(before, after))));
+    }
+
+    /** Either does nothing, or write-faults the locked private pages that an mprotect has made writable. */
+    private Plan populateNewlyWritable(Machine before, Machine after) {
+        List<Va> pages = range.pages().stream()
+                .filter(va -> isLockedPrivate(before, va, /* writable= */ false))
+                .filter(va -> isLockedPrivate(after, va, /* writable= */ true))
+                .toList();
+        Plan populate = forEach(m -> pages, va -> faults(va, /* write= */ true).thenAccess(touchForWrite(va), signalName -> DO_NOTHING));
+        return pages.isEmpty() ? DO_NOTHING : either(DO_NOTHING, populate);
+    }
+
+    /** Whether the address is in a private, mlocked VMA whose write permission equals {@code writable}. */
+    private boolean isLockedPrivate(Machine m, Va va, boolean writable) {
+        Vma vma = m.mm(range.mm()).vmas().get(va);
+        return vma != null && vma.locked() && !vma.shared() && vma.prot().writable() == writable;
+    }
+
+    /** {@code MADV_SOFT_OFFLINE}: faults the page in, and migrates it to another physical page. */
+    Plan softOffline() {
+        Plan onSmallZeroPage = onLinux612Or73(endCallWith("EIO"), endCallWith("ENOTRECOVERABLE"));
+        // The huge zero page gives EIO on both releases. The model cannot tell the huge zero page from the small zero
+        // page, so with THP either result is possible.
+        Plan onZeroPage = sizes.pmd() ? either(onSmallZeroPage, endCallWith("EIO")) : onSmallZeroPage;
+        Plan offline = withState(m -> {
+            Pfn page = m.mm(range.mm()).page(range.va());
+            // After the read fault, an address without a page of its own maps the zero page.
+            return page == null ? onZeroPage : MigrationPlans.softOffline(page);
+        });
+        // If the page is cached but not mapped, the fault marks it as accessed. That may put the page on a per-CPU list
+        // of pages to activate. A page on that list cannot be migrated, so the call may return EBUSY.
+        return withState(m -> {
+            Plan afterFaults = isCachedAndUnmapped(m) ? either(offline, endCallWith("EBUSY")) : offline;
+            return faults(range.va(), /* write= */ false).thenAccess(afterFaults, signalName -> endCallWith("EFAULT"));
+        });
+    }
+
+    /** Whether the page is in the page cache or the swap cache, and this process has no PTE that maps it. */
+    private boolean isCachedAndUnmapped(Machine m) {
+        Offset offset = m.offset(range.mm(), range.va());
+        Pte.Swap entry = m.mm(range.mm()).swap(range.va());
+        // Only a mapping of the shmem file has an offset.
+        if (offset != null) {
+            return m.mm(range.mm()).mapped(range.va()) == null && m.file().resident(offset) != null;
+        }
+        return entry != null && m.cachedAt(entry.slot()) != null;
+    }
+
+    /**
+     * Dirties the folio behind a clean PTE, as Linux does when it populates for writing ({@code FOLL_TOUCH}). The model
+     * has no operation for that, so the plan writes the page's own data again, and waits if it cannot do so yet.
+     */
+    private Plan touchForWrite(Va va) {
+        return withState(m -> {
+            Pte.Present pte = m.mm(range.mm()).presentAt(va);
+            return pte.dirty()
+                    ? DO_NOTHING
+                    : firstThatCanRun(runOp(new GupWrite(range.mm(), va, m.page(pte.page()).data())), WAIT);
+        });
+    }
+
+    /** The page faults of one access. After a failed allocation the fault is taken again. */
+    private FaultPlans faults(Va va, boolean write) {
+        return new FaultPlans(range.mm(), va, write, sizes, /* afterFailedAllocation= */ DO_NOTHING);
+    }
+}
