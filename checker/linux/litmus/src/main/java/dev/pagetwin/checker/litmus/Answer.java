@@ -113,9 +113,10 @@ public record Answer(List<Map<String, List<String>>> calls) {
     private Set<Fact> differencesFrom(Answer other) {
         Set<Fact> differences = new LinkedHashSet<>();
         for (Fact fact : Fact.of(List.of(this))) {
-            int pages = fact.isIn(other)
-                    ? Math.max(fact.valuesIn(this).size(), fact.valuesIn(other).size())
-                    : 0;
+            if (!fact.isIn(other)) {
+                continue;
+            }
+            int pages = Math.max(fact.valuesIn(this).size(), fact.valuesIn(other).size());
             for (int page = 0; page < pages; page++) {
                 String value = fact.valueIn(this, page);
                 String otherValue = fact.valueIn(other, page);

@@ -19,8 +19,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Lists the candidates for an {@code any} line of a litmus test. An {@code any} line stands for an arbitrary call.
- * {@link AnyExpander} makes one <em>case</em>, a concrete program, for each candidate.
+ * Lists the candidate calls for an {@code any} line of a litmus test, which stands for an arbitrary call.
+ * {@link AnyExpander} makes one concrete program for each candidate.
  *
  * <p>A candidate is a <em>form</em> applied to a range of pages. A form is a type of call with interesting arguments,
  * such as {@code mprotect prot=ro}. The ranges are the mapped ranges of every process, and the ranges that the test's
@@ -55,18 +55,17 @@ public final class AnyCalls {
                     sleep wait=3000
                     """.split("[;\n]")).map(Call::parse).collect(Collectors.groupingBy(Call::type));
 
-    private final Program written;
+    private final Program programInFile;
     /** The forms of all calls for this test, with the data, tag and granule that they use. */
     private final List<Call> forms = new ArrayList<>();
 
-    /** @param written the program as the file has it */
-    AnyCalls(Program written) {
-        this.written = written;
-        boolean usesFile = written.uses(Arg.MAP) || written.calls().stream().anyMatch(call -> isOnFile(call.type()));
+    AnyCalls(Program programInFile) {
+        this.programInFile = programInFile;
+        boolean usesFile = programInFile.uses(Arg.MAP) || programInFile.calls().stream().anyMatch(call -> isOnFile(call.type()));
         // An access goes to a granule that the test itself uses, and writes values that the test does not.
-        int granule = Answer.writtenGranules(written)[0];
-        int data = unusedValue(written, Arg.DATA);
-        int tag = unusedValue(written, Arg.TAG);
+        int granule = Answer.writtenGranules(programInFile)[0];
+        int data = unusedValue(programInFile, Arg.DATA);
+        int tag = unusedValue(programInFile, Arg.TAG);
         for (CallType type : CallType.values()) {
             if (UNRELATED.contains(type) || (isOnFile(type) && !usesFile)) {
                 continue;
@@ -75,7 +74,7 @@ public final class AnyCalls {
                 // Call.with() ignores an argument that the type of call does not take.
                 Call call = form.with(Arg.DATA, data)
                         .with(Arg.TAG, tag)
-                        .with(Arg.SWAP, written.setup().get(Arg.SWAP));
+                        .with(Arg.SWAP, programInFile.setup().get(Arg.SWAP));
                 forms.add(type.access() ? call.with(Arg.GRANULE, granule) : call);
             }
         }
@@ -92,9 +91,9 @@ public final class AnyCalls {
      * one page later.
      */
     static int withRoomToMove(int pages, Call setup) {
-        int folio = folioPages(setup);
-        int alignedDestination = (pages + folio - 1) / folio * folio; // rounded up to whole folios
-        int roomToMisalign = folio > 1 ? 1 : 0;
+        int folioSize = folioPages(setup);
+        int alignedDestination = (pages + folioSize - 1) / folioSize * folioSize; // rounded up to whole folios
+        int roomToMisalign = folioSize > 1 ? 1 : 0;
         return alignedDestination + pages + roomToMisalign;
     }
 
@@ -108,16 +107,16 @@ public final class AnyCalls {
     }
 
     /** A value that no call of the test uses. If a later read sees this value, the chosen call must have written it. */
-    private static int unusedValue(Program written, Arg arg) {
+    private static int unusedValue(Program programInFile, Arg arg) {
         return IntStream.rangeClosed(1, arg.max())
-                .filter(value -> written.calls().stream().noneMatch(call -> call.get(arg) == value))
+                .filter(value -> programInFile.calls().stream().noneMatch(call -> call.get(arg) == value))
                 .findFirst()
                 .orElse(arg.max());
     }
 
     /**
-     * Returns the candidates that are <em>defined</em> in this state, which means that the specification predicts their
-     * effect. Undefined calls may crash a kernel, so they are left out even in a test with {@code unchecked=yes}.
+     * Returns the candidates whose effect the specification predicts in this state. Other calls may crash a kernel, so
+     * they are left out even in a test with {@code unchecked=yes}.
      */
     List<Call> definedIn(Memory memory) {
         Set<Call> calls = new LinkedHashSet<>();
@@ -154,7 +153,7 @@ public final class AnyCalls {
             ranges.addAll(List.of(mapped, mapped.page(0), mapped.page(mapped.len() - 1)));
         }
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
-            for (Call call : written.calls()) {
+            for (Call call : programInFile.calls()) {
                 if (memory.alive(mm) && call.type() != CallType.OBSERVE) {
                     ranges.add(new Range(mm, call.va(), call.len()));
                 }
@@ -167,10 +166,13 @@ public final class AnyCalls {
     private static List<Range> mappedRanges(Memory memory) {
         List<Range> ranges = new ArrayList<>();
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
+            if (!memory.alive(mm)) {
+                continue;
+            }
             int start = 0;
-            // A stretch ends at an unmapped page, or one past the last page.
-            for (int va = 0; memory.alive(mm) && va <= memory.pages(); va++) {
-                if (va == memory.pages() || !memory.vma(mm, va).mapped()) {
+            for (int va = 0; va <= memory.pages(); va++) {
+                boolean endsStretch = va == memory.pages() || !memory.vma(mm, va).mapped();
+                if (endsStretch) {
                     if (va > start) {
                         ranges.add(new Range(mm, start, va - start));
                     }

@@ -15,12 +15,14 @@ import java.util.stream.Collectors;
 /**
  * The calls that replace the {@code any} lines of a litmus test in one case.
  *
- * <p>The replacement shifts the later calls. So a call has two indexes: one among the lines of the file, and one in the
- * case's program, which is called its <em>place</em>.
+ * <p>The replacement shifts the later calls. So a call has two indexes: one in the test's file, and one in the case's
+ * program. For example, if two calls are chosen for the file {@code mmap; any 2; read}, then {@code read} has the index
+ * 2 in the file and 3 in the program.
  *
  * @param calls the chosen calls, in order
- * @param places for each call of the file, its place. That is {@link Program#NO_CALL} for an {@code any} line, and for
- *     a call that is dropped because it is not defined after the chosen ones. Empty for a test without {@code any}
+ * @param places for each call of the file, its index in the program. That is {@link Program#NO_CALL} for an {@code any}
+ *     line, and for a call that is dropped because it is not defined after the chosen ones. Empty for a test without
+ *     {@code any}
  */
 public record AnyChoice(List<Call> calls, List<Integer> places) {
     /** The choice of a test without {@code any}. */
@@ -29,24 +31,29 @@ public record AnyChoice(List<Call> calls, List<Integer> places) {
     /** How many choices of more than one call {@link #describe} lists. */
     private static final int SEQUENCES_SHOWN = 6;
 
+    /** Whether the test has an {@code any} line. */
+    boolean hasAnyLine() {
+        return !places.isEmpty();
+    }
+
     /** The index in the program of a call of the file, or {@link Program#NO_CALL}. */
     int placeOf(int call) {
-        return places.isEmpty() || call == Program.NO_CALL ? call : places.get(call);
+        return !hasAnyLine() || call == Program.NO_CALL ? call : places.get(call);
     }
 
     /** The index in the file of a call of the program. */
-    int writtenAt(int place) {
-        return places.isEmpty() ? place : places.indexOf(place);
+    int writtenAt(int programIndex) {
+        return hasAnyLine() ? places.indexOf(programIndex) : programIndex;
     }
 
     /** Turns the facts of the program's calls into those of the file's, so that all choices can share a table. */
     public Answer asWritten(Answer ofProgram) {
-        if (places.isEmpty() || ofProgram.calls().isEmpty()) {
+        if (!hasAnyLine() || ofProgram.calls().isEmpty()) {
             return ofProgram;
         }
         List<Map<String, List<String>>> written = new ArrayList<>();
-        for (int place : places) {
-            written.add(place == Program.NO_CALL ? Map.of() : ofProgram.calls().get(place));
+        for (int programIndex : places) {
+            written.add(programIndex == Program.NO_CALL ? Map.of() : ofProgram.calls().get(programIndex));
         }
         return new Answer(written);
     }
@@ -64,19 +71,19 @@ public record AnyChoice(List<Call> calls, List<Integer> places) {
      * that contain none of those calls.
      */
     static String describe(List<AnyChoice> choices) {
-        Set<Call> singles = new HashSet<>();
+        Set<Call> singleCalls = new HashSet<>();
         Set<String> texts = new LinkedHashSet<>();
         List<AnyChoice> sequences = new ArrayList<>();
         for (AnyChoice choice : choices) {
             if (choice.calls.size() > 1) {
                 sequences.add(choice);
             } else {
-                singles.addAll(choice.calls);
+                singleCalls.addAll(choice.calls);
                 texts.add(choice.text());
             }
         }
         List<AnyChoice> shown = sequences.stream()
-                .filter(choice -> Collections.disjoint(singles, choice.calls))
+                .filter(choice -> Collections.disjoint(singleCalls, choice.calls))
                 .limit(SEQUENCES_SHOWN)
                 .toList();
         shown.forEach(choice -> texts.add(choice.text()));

@@ -18,18 +18,16 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Expands the {@code any} lines of a litmus test. A line {@code any N} stands for every sequence of up to N calls from
- * {@link AnyCalls}, and each sequence gives a <em>case</em> of its own: one concrete program of the test.
- *
- * <p>A call is <em>defined</em> if the specification says what it does in the state before it. A <em>written</em> call
- * comes from the test's file. A <em>chosen</em> call is inserted for an {@code any} line.
+ * Expands the {@code any} lines of a litmus test for {@link LitmusParser}. A line {@code any N} stands for every
+ * sequence of up to N calls from {@link AnyCalls}, and each sequence gives a case of its own: one concrete program of
+ * the test.
  *
  * <p>The expansion is a depth-first search over the lines of the file:
  *
  * <ol>
- *   <li>{@link #addLines} appends the written calls up to the next {@code any} line. A call that is no longer defined
- *       after the earlier choices is dropped.
- *   <li>{@link #addChoices} branches there: it goes on without a call, and with each candidate.
+ *   <li>{@link #appendLinesFromFile} appends the file's calls up to the next {@code any} line. A call is dropped if, after the
+ *       earlier choices, the specification no longer defines its effect.
+ *   <li>{@link #branchAtAnyLine} branches there: it goes on without a call, and with each candidate.
  *   <li>{@link #addCase} turns a complete program into a case.
  * </ol>
  */
@@ -48,27 +46,27 @@ final class AnyExpander {
      * @param memory the predicted state after the calls
      * @param calls all calls so far
      * @param chosen the calls among them that {@code any} has added
-     * @param starts for each line of the file so far, the index in {@code calls} at which that line's calls begin
+     * @param lineStarts for each line of the file so far, the index in {@code calls} at which that line's calls begin
      */
-    private record Prefix(Memory memory, List<Call> calls, List<Call> chosen, List<Integer> starts) {
+    private record Prefix(Memory memory, List<Call> calls, List<Call> chosen, List<Integer> lineStarts) {
         /** Returns this prefix with the start of another line recorded. */
         Prefix atNextLine() {
-            return new Prefix(memory, calls, chosen, append(starts, calls.size()));
+            return new Prefix(memory, calls, chosen, append(lineStarts, calls.size()));
         }
 
         /** Returns this prefix with one more call, or null if the call is not defined here. */
         @Nullable
-        Prefix then(Call call, boolean isChosen) {
+        Prefix thenIfDefined(Call call, boolean isChosen) {
             // Predict the call's effect as if it raced with nothing.
             Memory after = new Step(call.with(Arg.RACE, 0)).predict(memory);
             return after == null
                     ? null
-                    : new Prefix(after, append(calls, call), isChosen ? append(chosen, call) : chosen, starts);
+                    : new Prefix(after, append(calls, call), isChosen ? append(chosen, call) : chosen, lineStarts);
         }
 
         /** The number of calls that the lines from {@code first} to {@code last} have become. */
-        int callsOf(int first, int last) {
-            return starts.get(last + 1) - starts.get(first);
+        int countCallsOfLines(int first, int last) {
+            return lineStarts.get(last + 1) - lineStarts.get(first);
         }
     }
 
@@ -99,7 +97,7 @@ final class AnyExpander {
         List<Litmus.Case> expanded = new ArrayList<>();
         for (Litmus.Case testCase : written) {
             AnyExpander expander = new AnyExpander(testCase, anyLines, MAX_CASES / written.size());
-            expander.addLines(new Prefix(Memory.initial(testCase.program().setup()), List.of(), List.of(), List.of()));
+            expander.appendLinesFromFile(new Prefix(Memory.initial(testCase.program().setup()), List.of(), List.of(), List.of()));
             expanded.addAll(expander.cases);
         }
         // Remove duplicates, which arise because adjacent any lines can produce the same program in several ways.
@@ -111,20 +109,20 @@ final class AnyExpander {
     }
 
     /** Continues a prefix at the next line of the file, and adds every case that results. */
-    private void addLines(Prefix earlier) {
+    private void appendLinesFromFile(Prefix earlier) {
         Prefix prefix = earlier;
-        for (int line = earlier.starts.size(); line < written.program().calls().size(); line++) {
+        for (int line = earlier.lineStarts.size(); line < written.program().calls().size(); line++) {
             prefix = prefix.atNextLine();
             AnyLine anyLine = anyLines.get(line);
             if (anyLine != null) {
-                addChoices(prefix, anyLine.word, anyLine.maxCalls);
+                branchAtAnyLine(prefix, anyLine.word, anyLine.maxCalls);
                 return;
             }
             Call call = written.program().calls().get(line);
             // Recompute the error that this call is expected to return, because the chosen calls have changed the
             // state.
             Call withError = prefix.memory.unchecked() ? call : Errors.expecting(prefix.memory, call);
-            Prefix longer = prefix.then(withError, /* isChosen= */ false);
+            Prefix longer = prefix.thenIfDefined(withError, /* isChosen= */ false);
             // A written call that is no longer defined is dropped.
             if (longer != null) {
                 prefix = longer;
@@ -139,9 +137,9 @@ final class AnyExpander {
      *
      * @param word the {@code any} line, for an error message
      */
-    private void addChoices(Prefix prefix, LitmusWord word, int maxCalls) {
+    private void branchAtAnyLine(Prefix prefix, LitmusWord word, int maxCalls) {
         // The first choice is to add no further call.
-        addLines(prefix);
+        appendLinesFromFile(prefix);
         if (maxCalls == 0) {
             return;
         }
@@ -152,9 +150,9 @@ final class AnyExpander {
                     + Phrases.count(calls.size(), "call") + " are defined here");
         }
         for (Call call : calls) {
-            Prefix longer = prefix.then(call, /* isChosen= */ true);
+            Prefix longer = prefix.thenIfDefined(call, /* isChosen= */ true);
             if (longer != null) {
-                addChoices(longer, word, maxCalls - 1);
+                branchAtAnyLine(longer, word, maxCalls - 1);
             }
         }
     }
@@ -167,19 +165,19 @@ final class AnyExpander {
     private void addCase(Prefix complete) {
         List<Call> calls = new ArrayList<>(complete.calls);
         // For each line: the index of its call in the program, or NO_CALL for an any line or a dropped call.
-        List<Integer> places = new ArrayList<>();
+        List<Integer> programIndexes = new ArrayList<>();
         for (int line = 0; line < written.program().calls().size(); line++) {
-            boolean kept = !anyLines.containsKey(line) && complete.callsOf(line, line) == 1;
-            int place = complete.starts.get(line);
-            places.add(kept ? place : Program.NO_CALL);
+            boolean isKept = !anyLines.containsKey(line) && complete.countCallsOfLines(line, line) == 1;
+            int programIndex = complete.lineStarts.get(line);
+            programIndexes.add(isKept ? programIndex : Program.NO_CALL);
             int racingLines = written.program().calls().get(line).get(Arg.RACE);
             if (racingLines > 0) {
-                int racingCalls = complete.callsOf(line + 1, line + racingLines);
+                int racingCalls = complete.countCallsOfLines(line + 1, line + racingLines);
                 // The first thread's call was dropped, or the second thread has no call or too many.
-                if (!kept || racingCalls == 0 || racingCalls > Arg.RACE.max()) {
+                if (!isKept || racingCalls == 0 || racingCalls > Arg.RACE.max()) {
                     return;
                 }
-                calls.set(place, calls.get(place).with(Arg.RACE, racingCalls));
+                calls.set(programIndex, calls.get(programIndex).with(Arg.RACE, racingCalls));
             }
         }
         // End with reads of all mapped pages. The test's author cannot write these, because a chosen call may have
@@ -188,8 +186,8 @@ final class AnyExpander {
         Program program = new Program(written.program().setup(), calls);
         // A program without a race is always added. A program with a race is left out if the specification cannot
         // predict the race. It would have to run unchecked, which the user has not asked for.
-        if (!program.uses(Arg.RACE) || isAsDefinedAsWritten(program)) {
-            AnyChoice choice = new AnyChoice(complete.chosen, List.copyOf(places));
+        if (!program.uses(Arg.RACE) || isNoLessCheckedThanFile(program)) {
+            AnyChoice choice = new AnyChoice(complete.chosen, List.copyOf(programIndexes));
             cases.add(new Litmus.Case(
                     written.values(),
                     program,
@@ -202,18 +200,16 @@ final class AnyExpander {
     }
 
     /** Whether the program can run, and needs {@code unchecked=yes} only if the written program does too. */
-    private boolean isAsDefinedAsWritten(Program program) {
-        // runnable() returns the program itself if it can run with all checks. It returns a changed program if it can
-        // only run unchecked, and null if it cannot run at all.
-        Program runnable = Variant.runnable(program);
-        if (runnable == null) {
+    private boolean isNoLessCheckedThanFile(Program program) {
+        Program runnableForm = Variant.runnable(program);
+        if (runnableForm == null) {
             return false;
         }
-        boolean isFullyDefined = runnable.equals(program);
-        return isFullyDefined || hasUndefinedWrittenCalls();
+        boolean needsUnchecked = !runnableForm.equals(program);
+        return !needsUnchecked || hasUndefinedWrittenCalls();
     }
 
-    /** Whether the test's file has undefined calls. {@code defined()} drops the undefined calls of a program. */
+    /** Whether the test's file has undefined calls. */
     private boolean hasUndefinedWrittenCalls() {
         return !written.program().defined().equals(written.program());
     }

@@ -82,11 +82,10 @@ public enum CallMeasure {
      */
     void check(LitmusWord word, Program program, int index) {
         // The call must not be part of a race. A call with race=N races with the N calls after it.
-        // word.expect(condition, text) throws "expected <text>" if the condition is false.
         for (int first = 0; first <= index; first++) {
-            int racing = program.calls().get(first).get(Arg.RACE);
+            int racingCalls = program.calls().get(first).get(Arg.RACE);
             word.expect(
-                    racing == 0 || first + racing < index,
+                    racingCalls == 0 || first + racingCalls < index,
                     "a call outside the race, whose calls share their costs and counters");
         }
         CallType type = program.calls().get(index).type();

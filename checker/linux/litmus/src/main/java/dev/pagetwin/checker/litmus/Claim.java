@@ -14,16 +14,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * An assertion about the outcomes of a litmus test, such as {@code require n=1 5:tag=3 5:!cont}. That line says: in the
- * cases where the variable {@code n} is 1, call 5 must show the tag 3 and no contiguous bit.
+ * cases where the variable {@code n} is 1, call 5 must show the tag 3 and no contiguous bit. {@link ClaimCheck} checks
+ * a claim against all cases of a test.
  *
- * <p>{@code require} is the {@link Kind}, {@code n=1} is a <em>limit</em> that selects cases, and the other two words
- * are {@link Term}s. {@link ClaimCheck} checks a claim against all cases of a test. A <em>case</em> is the test's
- * program for one value of each variable. A <em>fact</em> is something that a call shows, such as {@code 5:tag}, and an
- * <em>outcome</em> has the facts of one run.
+ * <p>In the example, {@code require} is the {@link Kind}, {@code n=1} selects the cases, and the other two words are
+ * {@link Term}s. Each term compares one {@link Fact}, such as {@code 5:tag}, with values.
  *
  * @param line the claim's line in the file, from 1
  * @param text the line as it was written
- * @param limits for each variable that the claim names, the values to which it is limited
+ * @param limits for each variable that the claim names, the values to which the claim applies
  * @param terms an outcome matches the claim if it matches all of the terms
  */
 public record Claim(int line, String text, Kind kind, Map<String, List<String>> limits, List<Term> terms) {
@@ -113,9 +112,9 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
 
         private boolean matches(Litmus.Case testCase, Answer outcome, int page) {
             Fact compared = other;
-            String seen = fact.valueIn(outcome, page);
+            String actual = fact.valueIn(outcome, page);
             List<String> wanted = compared == null ? valuesFor(testCase) : List.of(compared.valueIn(outcome, page));
-            boolean matchesAValue = wanted.stream().anyMatch(value -> relation.holds(seen, value));
+            boolean matchesAValue = wanted.stream().anyMatch(value -> relation.holds(actual, value));
             return negated ? !matchesAValue : matchesAValue;
         }
     }
@@ -131,12 +130,11 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
     }
 
     /**
-     * Whether the claim applies to a case: the case is within the claim's limits, and makes each call that the claim
-     * names. A case may lack a call, because a call that was chosen for an {@code any} line has made it impossible.
+     * Whether the claim applies to a case: the case has the selected values, and makes each call that the claim names.
+     * A case may lack a call, because a call that was chosen for an {@code any} line has made it impossible.
      */
     public boolean covers(Litmus.Case testCase) {
         return testCase.isWithin(limits)
-                // placeOf() gives the index of a call in the case's program, or NO_CALL if the case lacks the call.
                 && facts().stream().allMatch(fact -> testCase.choice().placeOf(fact.call()) != Program.NO_CALL);
     }
 
@@ -153,14 +151,14 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
     /** Whether an outcome matches all terms. The terms are grouped by call, since each call has its own pages. */
     private boolean matches(Litmus.Case testCase, Answer outcome) {
         Map<Integer, List<Term>> byCall = terms.stream().collect(Collectors.groupingBy(term -> term.fact.call()));
-        return byCall.values().stream().allMatch(callTerms -> matchTogether(callTerms, testCase, outcome));
+        return byCall.values().stream().allMatch(callTerms -> matchOnSamePage(callTerms, testCase, outcome));
     }
 
     /**
      * Whether the terms about one call all match on the same page. For {@code require} and {@code assume} that must be
      * true of every page. For the other kinds, one page is enough.
      */
-    private boolean matchTogether(List<Term> callTerms, Litmus.Case testCase, Answer outcome) {
+    private boolean matchOnSamePage(List<Term> callTerms, Litmus.Case testCase, Answer outcome) {
         // A fact has one value for each page, or a single value if all are equal. So take the longest list.
         int pages = 0;
         for (Term term : callTerms) {

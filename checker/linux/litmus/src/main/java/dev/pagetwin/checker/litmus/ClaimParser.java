@@ -16,16 +16,11 @@ import java.util.stream.Stream;
 /**
  * Parses the {@link Claim}s and {@code show} lines of a litmus test, once its cases are built. A claim such as
  * {@code forbid n=1..3 5:tag=0} says that, for the values 1 to 3 of the variable {@code n}, call 5 never reads tag 0.
- * The word {@code n=1..3} is a <em>limit</em>, which selects the <em>covered</em> cases. The word {@code 5:tag=0} is a
- * <em>term</em>, and {@code 5:tag} is a <em>fact</em>: something that a call shows.
+ * The word {@code n=1..3} selects cases. The word {@code 5:tag=0} is a {@link Claim.Term} about the {@link Fact}
+ * {@code 5:tag}.
  *
  * <p>A term that could never match would make a {@code forbid} pass silently. So the parser checks that each call has
  * the fact that a term names, and that the fact can have the value.
- *
- * <p>A <em>case</em> is the test's program for one value of each variable. A <em>measure</em> is a fact that is
- * counted, such as a call's {@code faults}. {@code cont} and {@code pmd} are symbolic sizes.
- * {@code word.expect(condition, text)} throws "expected ..." at a word unless the condition holds, and
- * {@code word.parse(action)} reports an error of the action at that word.
  *
  * @param variables the values of each variable
  * @param labels the name of each call
@@ -47,43 +42,43 @@ record ClaimParser(
 
     /** Parses the words of a line, the first of which names its kind. Throws {@link BadInput} at the first mistake. */
     Claim parse(Claim.Kind kind, List<LitmusWord> words) {
-        Map<String, List<String>> limits = new HashMap<>();
+        Map<String, List<String>> selectedValues = new HashMap<>();
         List<LitmusWord> termWords = new ArrayList<>();
         for (LitmusWord word : words.subList(1, words.size())) {
             if (word.text().contains(":")) {
                 termWords.add(word);
             } else {
-                addLimit(word, limits);
+                addSelection(word, selectedValues);
             }
         }
         // A claim needs at least one term. The error is reported at the end of the line.
         LitmusWord.at(words, words.size()).expect(!termWords.isEmpty(), "CALL:FACT such as 5:tag=1");
 
-        List<Litmus.Case> covered =
-                cases.stream().filter(testCase -> testCase.isWithin(limits)).toList();
+        List<Litmus.Case> selectedCases =
+                cases.stream().filter(testCase -> testCase.isWithin(selectedValues)).toList();
         List<Claim.Term> terms =
-                termWords.stream().map(word -> parseTerm(word, covered)).toList();
+                termWords.stream().map(word -> parseTerm(word, selectedCases)).toList();
         LitmusWord line = LitmusWord.join(words);
-        return new Claim(line.line(), line.text(), kind, limits, terms);
+        return new Claim(line.line(), line.text(), kind, selectedValues, terms);
     }
 
-    /** Parses a word such as {@code n=1..3}, which limits the claim to some values of a variable. */
-    private void addLimit(LitmusWord word, Map<String, List<String>> limits) {
+    /** Parses a word such as {@code n=1..3}, which restricts the claim to some values of a variable. */
+    private void addSelection(LitmusWord word, Map<String, List<String>> selectedValues) {
         String[] sides = word.text().split("=", 2);
         String variable = sides[0];
         List<String> declared = variables.get(variable);
-        if (sides.length < 2 || declared == null || limits.containsKey(variable)) {
+        if (sides.length < 2 || declared == null || selectedValues.containsKey(variable)) {
             throw word.unexpected("CALL:FACT such as 5:tag=1, or VARIABLE=VALUES");
         }
         List<String> chosen = new ArrayList<>();
         for (String value : word.parse(() -> Ranges.expand(sizes.withNumericRanges(sides[1])))) {
-            // After "for n in 1..cont", the declared values are plain numbers. So to match the limit "n=cont", cont has
+            // After "for n in 1..cont", the declared values are plain numbers. So to match "n=cont", cont has
             // to be converted to a number too.
             String spelling = declared.contains(value) ? value : word.parse(() -> sizes.pages(value));
             word.expect(declared.contains(spelling), "values among " + Ranges.text(declared));
             chosen.add(spelling);
         }
-        limits.put(variable, chosen);
+        selectedValues.put(variable, chosen);
     }
 
     /** Parses a word of a {@code show} line, such as {@code 5:order,cont}. Throws {@link BadInput} at a mistake. */
@@ -95,11 +90,11 @@ record ClaimParser(
                 .toList();
     }
 
-    /** Parses a term. Its values may contain variables, so they are computed for each covered case. */
-    private Claim.Term parseTerm(LitmusWord word, List<Litmus.Case> covered) {
+    /** Parses a term. Its values may contain variables, so they are computed for each selected case. */
+    private Claim.Term parseTerm(LitmusWord word, List<Litmus.Case> selectedCases) {
         Matcher parts = TERM.matcher(word.text());
         word.expect(parts.matches(), "CALL:FACT such as 5:tag=1, 5:!cont or 5:faults<=2");
-        Fact fact = parseFact(word, String.valueOf(parts.group("call")), String.valueOf(parts.group("fact")), covered);
+        Fact fact = parseFact(word, String.valueOf(parts.group("call")), String.valueOf(parts.group("fact")), selectedCases);
         boolean negated = parts.group("not") != null;
         Claim.Relation relation = Claim.Relation.of(Objects.requireNonNullElse(parts.group("relation"), "="));
         word.expect(
@@ -107,25 +102,25 @@ record ClaimParser(
                 "=, since " + fact.name() + " is no number");
         // A bare fact, such as 5:cont, means 5:cont=yes.
         String operand = Objects.requireNonNullElse(parts.group("values"), Answer.YES);
-        // The right side is another fact, as in 5:tag=3:tag, and not a list of values.
-        if (operand.contains(":")) {
+        boolean isOperandAFact = operand.contains(":"); // as in 5:tag=3:tag
+        if (isOperandAFact) {
             return new Claim.Term(
-                    fact, negated, relation, /* values= */ Map.of(), comparedFact(word, fact, operand, covered));
+                    fact, negated, relation, /* valuesByVariables= */ Map.of(), parseComparedFact(word, fact, operand, selectedCases));
         }
         // Many cases give the same text, which is parsed only once.
         Map<String, List<String>> valuesByText = new HashMap<>();
         // The term's values in each case. A case is identified by the values of its variables.
         Map<Map<String, String>, List<String>> byCase = new HashMap<>();
-        for (Litmus.Case testCase : covered) {
+        for (Litmus.Case testCase : selectedCases) {
             String text = withVariablesReplaced(word, operand, testCase);
             List<String> values = valuesByText.computeIfAbsent(text, absent -> parseValues(word, fact, relation, text));
             byCase.put(testCase.values(), values);
         }
-        return new Claim.Term(fact, negated, relation, byCase, /* other= */ null);
+        return new Claim.Term(fact, negated, relation, byCase, /* comparedFact= */ null);
     }
 
     private static String withVariablesReplaced(LitmusWord word, String operand, Litmus.Case testCase) {
-        return CaseBuilder.VARIABLE.matcher(operand).replaceAll(found -> {
+        return CallLineParser.VARIABLE.matcher(operand).replaceAll(found -> {
             String value = testCase.values().get(found.group().substring(1));
             if (value == null) {
                 throw word.unexpected("a variable of a for line");
@@ -149,13 +144,13 @@ record ClaimParser(
     }
 
     /** Parses the right side of a term that compares two facts, such as {@code 5:tag=3:tag}. */
-    private Fact comparedFact(LitmusWord word, Fact left, String text, List<Litmus.Case> covered) {
+    private Fact parseComparedFact(LitmusWord word, Fact left, String text, List<Litmus.Case> selectedCases) {
         String[] sides = text.split(":", 2);
-        Fact right = parseFact(word, sides[0], sides[1], covered);
+        Fact right = parseFact(word, sides[0], sides[1], selectedCases);
         word.expect(left.type() == right.type(), "two facts of one kind");
-        // Other facts have one value for each page, so both calls must give the same number of values.
+        // A fact that is neither a measure nor a result has one value for each page, so the two calls must be alike.
         boolean perPage = left.type() != Fact.Type.MEASURE && left.type() != Fact.Type.RESULT;
-        for (Litmus.Case testCase : covered) {
+        for (Litmus.Case testCase : selectedCases) {
             Call first = testCase.program().calls().get(left.call());
             Call second = testCase.program().calls().get(right.call());
             word.expect(
@@ -166,12 +161,12 @@ record ClaimParser(
     }
 
     /** Finds the call with this label, and checks that it shows the named fact in each of the cases. */
-    private Fact parseFact(LitmusWord word, String label, String name, List<Litmus.Case> covered) {
+    private Fact parseFact(LitmusWord word, String label, String name, List<Litmus.Case> selectedCases) {
         int call = labels.indexOf(label);
         word.expect(call >= 0, "one of the calls " + Ranges.text(labels));
         word.expect(!anyLines.contains(call), "a call other than any, such as an observe after it");
         Fact fact = new Fact(call, name);
-        covered.forEach(testCase -> checkShown(word, fact, testCase.program()));
+        selectedCases.forEach(testCase -> checkShown(word, fact, testCase.program()));
         return fact;
     }
 

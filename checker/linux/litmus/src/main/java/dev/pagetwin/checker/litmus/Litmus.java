@@ -33,8 +33,8 @@ import java.util.stream.Collectors;
  * </pre>
  *
  * <p>This test maps a page with MTE, stores the tag {@code n}, swaps the page out, and loads the tag. The last line is
- * a {@link Claim}: call 4, the {@code ldg}, must read the tag {@code n}. A <em>design</em> is an implementation of
- * pagetwin's model.
+ * a {@link Claim}: call 4, the {@code ldg}, must read the tag {@code n}. A <em>design</em> is an implementation
+ * that runs on pagetwin's model.
  *
  * <p>The test has a {@link Case} for each combination of the variables' values. A line {@code any} stands for an
  * arbitrary call, and multiplies the cases by the choices for it. The cases that differ only in that choice are a
@@ -76,7 +76,7 @@ public record Litmus(
      *     {@link Program#NO_CALL}
      * @param preempted the index of the call with {@code delay=*}, which is preempted at each point in turn; or
      *     {@link Program#NO_CALL}
-     * @param facts the values that the test asks to see, such as a call's result or the tag that it reads
+     * @param facts the facts that the test asks to see, such as a call's result or the tag that it reads
      * @param choice the calls that stand for the {@code any} lines
      */
     public record Case(
@@ -96,15 +96,13 @@ public record Litmus(
          * pages back. A case of another test has no such calls, and is returned whole.
          */
         public Program withoutReadBack() {
-            // The test has no "any" line.
-            if (choice.places().isEmpty()) {
+            if (!choice.hasAnyLine()) {
                 return program;
             }
-            // places() has the index in the program of each call of the file, or NO_CALL if the call is not there.
-            long writtenCalls = choice.places().stream()
-                    .filter(place -> place != Program.NO_CALL)
+            long callsFromFile = choice.places().stream()
+                    .filter(index -> index != Program.NO_CALL)
                     .count();
-            return program.first((int) writtenCalls + choice.calls().size());
+            return program.first((int) callsFromFile + choice.calls().size());
         }
 
         /**
@@ -218,7 +216,7 @@ public record Litmus(
 
     /** Whether the test has a line {@code any}. */
     public boolean hasAny() {
-        return !cases.isEmpty() && !cases.get(0).choice.places().isEmpty();
+        return !cases.isEmpty() && cases.get(0).choice.hasAnyLine();
     }
 
     /** Whether an outcome of a case is known to break an {@code assume} line, or lacks a call that the line names. */
@@ -229,8 +227,8 @@ public record Litmus(
             if (claim.kind() != Claim.Kind.ASSUME || !testCase.isWithin(claim.limits())) {
                 continue;
             }
-            // The case lacks a call that the assume line names.
-            if (!claim.covers(testCase)) {
+            boolean lacksNamedCall = !claim.covers(testCase);
+            if (lacksNamedCall) {
                 return true;
             }
             if (claim.isKnownIn(outcomes) && !claim.holds(testCase, outcomes)) {
@@ -254,13 +252,13 @@ public record Litmus(
      * Describes a set of cases for a message, by the values of their variables and by the calls chosen for {@code any}.
      * Empty if the test has neither variables nor {@code any}.
      */
-    public String describe(List<Case> chosen) {
+    public String describe(List<Case> described) {
         if (!hasAny()) {
-            return describeValues(chosen);
+            return describeValues(described);
         }
         // Group the families by the text that describes their chosen calls. A family's first case supplies its values.
         Map<String, List<Case>> byChoices = new LinkedHashMap<>();
-        for (List<Case> family : families(chosen)) {
+        for (List<Case> family : families(described)) {
             String choices =
                     AnyChoice.describe(family.stream().map(Case::choice).toList());
             byChoices.computeIfAbsent(choices, absent -> new ArrayList<>()).add(family.get(0));
@@ -273,17 +271,16 @@ public record Litmus(
     /** Groups cases into families. The cases of a family differ only in their choice of {@code any}. */
     public static Collection<List<Case>> families(List<Case> cases) {
         Map<Map<String, String>, List<Case>> byValues = new LinkedHashMap<>();
-        cases.forEach(testCase -> byValues.computeIfAbsent(testCase.values, values -> new ArrayList<>())
+        cases.forEach(testCase -> byValues.computeIfAbsent(testCase.values, absent -> new ArrayList<>())
                 .add(testCase));
         return byValues.values();
     }
 
     /** Names cases by their values, such as {@code to=33..47 n=1,15}. Empty if there is no variable. */
-    public String describeValues(List<Case> chosen) {
+    public String describeValues(List<Case> described) {
         List<String> variables = List.copyOf(cases.get(0).values.keySet());
-        // products() compresses the combinations of values into a few texts with ranges and lists.
         return String.join(
                 "; ",
-                Ranges.products(variables, chosen.stream().map(Case::values).toList()));
+                Ranges.products(variables, described.stream().map(Case::values).toList()));
     }
 }

@@ -15,18 +15,13 @@ import java.util.stream.Collectors;
  * Parses the text of one litmus test into a {@link Litmus}. Use a new parser for each text.
  *
  * <ol>
- *   <li>The lines are sorted by their first word: variables, setup, calls, claims and {@code show} lines.
+ *   <li>The lines are sorted by their first word: variables ({@code for n in 1..4}), the {@code setup}, calls, claims
+ *       ({@code require 5:tag=1}), and lines that name facts to print ({@code show 5:faults}).
  *   <li>A {@link CaseBuilder} builds one <em>case</em>, a concrete program, for each combination of the variables'
  *       values. So every mistake shows at once, before any kernel is built.
- *   <li>{@link ClaimParser} parses the <em>claims</em>, which are assertions such as {@code require 5:tag=1}, and
- *       checks that they fit the cases.
- *   <li>{@link AnyExpander} expands the {@code any} lines.
+ *   <li>{@link ClaimParser} parses the claims and the {@code show} lines, and checks that they fit the cases.
+ *   <li>{@link AnyExpander} replaces each line {@code any N} with every sequence of up to N calls.
  * </ol>
- *
- * <p>A line {@code for NAME in VALUES} declares a variable. A line {@code any N} stands for up to N arbitrary calls. A
- * {@code show} line names <em>facts</em> to print, such as the tag that a call reads. A {@link LitmusWord} is a piece
- * of text that knows its position: {@code word.expect(condition, text)} throws "expected ..." there unless the
- * condition holds.
  */
 final class LitmusParser {
     /**
@@ -36,7 +31,7 @@ final class LitmusParser {
     private static final int MAX_CALLS = 2048;
 
     /** The index of the values among the words of {@code for NAME in VALUES}. */
-    private static final int FOR_VALUES = 3;
+    private static final int FIRST_VALUE_WORD = 3;
 
     private record ClaimLine(Claim.Kind kind, List<LitmusWord> words) {}
 
@@ -50,13 +45,13 @@ final class LitmusParser {
     /** The name of each call: its label, or else its number. */
     private final List<String> labels = new ArrayList<>();
 
-    private final List<List<LitmusWord>> calls = new ArrayList<>();
+    private final List<List<LitmusWord>> callLines = new ArrayList<>();
     private final List<ClaimLine> claimLines = new ArrayList<>();
-    private final List<LitmusWord> shownWords = new ArrayList<>();
-    /** The {@code any} lines, by their index in {@link #calls}. */
+    private final List<LitmusWord> showWords = new ArrayList<>();
+    /** The {@code any} lines, by their index in {@link #callLines}. */
     private final Map<Integer, AnyExpander.AnyLine> anyLines = new HashMap<>();
 
-    private List<LitmusWord> setup = List.of();
+    private List<LitmusWord> setupLine = List.of();
 
     /** Every assignment of values to the variables so far. */
     private List<Map<String, String>> combinations = List.of(Map.of());
@@ -76,18 +71,14 @@ final class LitmusParser {
         }
         // A test needs at least one call that is not "any". The error is reported at the end of the file.
         new LitmusWord(name, lines.size() + 1, 1, "the end of the file")
-                .expect(calls.size() > anyLines.size(), "a call such as mmap");
+                .expect(callLines.size() > anyLines.size(), "a call such as mmap");
 
         List<Litmus.Case> cases = buildCases();
         ClaimParser claimParser = new ClaimParser(variables, labels, anyLines.keySet(), cases, sizes);
         List<Claim> claims = claimLines.stream()
                 .map(line -> claimParser.parse(line.kind, line.words))
                 .toList();
-        List<String> callTexts = new ArrayList<>();
-        calls.forEach(call -> callTexts.add(LitmusWord.join(call).text()));
-        // Show an "any" line as it was written, and not as its placeholder call.
-        anyLines.forEach((index, line) -> callTexts.set(index, line.word().text()));
-        List<Fact> shown = shownWords.stream()
+        List<Fact> shown = showWords.stream()
                 .flatMap(word -> claimParser.parseShow(word).stream())
                 .toList();
         // Tell each case which facts it must report: the facts of show lines, and the facts that its claims mention.
@@ -101,10 +92,18 @@ final class LitmusParser {
                 sizes.pageSize(),
                 question(lines),
                 labels,
-                callTexts,
+                callTexts(),
                 anyLines.isEmpty() ? casesWithFacts : AnyExpander.expand(casesWithFacts, anyLines),
                 claims,
-                /* partial= */ Set.of());
+                /* partlyRunnableFamilies= */ Set.of());
+    }
+
+    /** The text of each call line. An {@code any} line appears as it was written, and not as its placeholder call. */
+    private List<String> callTexts() {
+        List<String> texts = new ArrayList<>();
+        callLines.forEach(words -> texts.add(LitmusWord.join(words).text()));
+        anyLines.forEach((index, line) -> texts.set(index, line.word().text()));
+        return texts;
     }
 
     /** The facts, such as {@code 5:tag}, that are mentioned by the claims which apply to a case. */
@@ -126,20 +125,19 @@ final class LitmusParser {
 
     private void addLine(List<LitmusWord> words) {
         LitmusWord first = words.get(0);
-        // Null unless the line starts with require, forbid, exists or assume.
-        Claim.Kind claim = Claim.Kind.named(first.text());
-        if (claim != null) {
-            claimLines.add(new ClaimLine(claim, words));
+        Claim.Kind claimKind = Claim.Kind.named(first.text());
+        if (claimKind != null) {
+            claimLines.add(new ClaimLine(claimKind, words));
         } else if (first.text().equals("show")) {
             LitmusWord.at(words, 1).expect(words.size() > 1, "CALL:FACT such as 5:faults");
-            shownWords.addAll(words.subList(1, words.size()));
+            showWords.addAll(words.subList(1, words.size()));
         } else if (first.text().equals("for")) {
             addVariable(words);
         } else if (first.text().equals(CallType.SETUP.text())) {
-            if (!setup.isEmpty() || !calls.isEmpty()) {
+            if (!setupLine.isEmpty() || !callLines.isEmpty()) {
                 throw first.mistake("setup must come once, before the calls");
             }
-            setup = words;
+            setupLine = words;
         } else {
             addCall(words);
         }
@@ -151,18 +149,18 @@ final class LitmusParser {
         // A counterexample file starts with "cex". The user has probably passed the wrong file.
         first.expect(!first.text().equals("cex"), "calls with no header; pagetwin replay runs a counterexample");
         boolean labelled = first.text().matches("\\d+|\\w+:");
-        String label = labelled ? first.text().replace(":", "") : Integer.toString(calls.size() + 1);
+        String label = labelled ? first.text().replace(":", "") : Integer.toString(callLines.size() + 1);
         if (labels.contains(label)) {
             throw first.mistake("a second call is named " + label + "; give it another name, as in a: read");
         }
         LitmusWord.at(words, 1).expect(!labelled || words.size() > 1, "a call such as mmap");
-        first.expect(calls.size() < MAX_CALLS, "at most " + Phrases.count(MAX_CALLS, "call"));
+        first.expect(callLines.size() < MAX_CALLS, "at most " + Phrases.count(MAX_CALLS, "call"));
         labels.add(label);
         List<LitmusWord> call = labelled ? words.subList(1, words.size()) : words;
         if (call.get(0).text().equals("any")) {
             addAny(LitmusWord.join(call));
         } else {
-            calls.add(call);
+            callLines.add(call);
         }
     }
 
@@ -170,9 +168,9 @@ final class LitmusParser {
         line.expect(line.text().matches("any( [1-9])?"), "any alone, or with a number of calls as in any 2");
         int maxCalls =
                 line.text().equals("any") ? 1 : Integer.parseInt(line.text().substring("any ".length()));
-        anyLines.put(calls.size(), new AnyExpander.AnyLine(line, maxCalls));
+        anyLines.put(callLines.size(), new AnyExpander.AnyLine(line, maxCalls));
         // A call that does nothing holds the line's place until AnyExpander replaces it.
-        calls.add(List.of(line.part(0, AnyExpander.PLACEHOLDER.text())));
+        callLines.add(List.of(line.part(0, AnyExpander.PLACEHOLDER.text())));
     }
 
     /** Adds a line {@code for NAME in VALUES}. */
@@ -184,10 +182,9 @@ final class LitmusParser {
         LitmusWord in = LitmusWord.at(words, 2);
         in.expect(in.text().equals("in"), "in");
 
-        // If the values are missing, at() gives the end of the line, where the error is then reported.
-        LitmusWord valueList = words.size() > FOR_VALUES
-                ? LitmusWord.join(words.subList(FOR_VALUES, words.size()))
-                : LitmusWord.at(words, FOR_VALUES);
+        LitmusWord valueList = words.size() > FIRST_VALUE_WORD
+                ? LitmusWord.join(words.subList(FIRST_VALUE_WORD, words.size()))
+                : LitmusWord.at(words, FIRST_VALUE_WORD);
         String compactList = valueList.text().replace(", ", ",");
         // Turn symbolic sizes into numbers, and ranges such as 1..4 into their values.
         List<String> expanded = valueList.parse(() -> Ranges.expand(sizes.withNumericRanges(compactList)));
@@ -217,7 +214,7 @@ final class LitmusParser {
         List<Litmus.Case> cases = new ArrayList<>();
         Set<String> used = new HashSet<>();
         for (Map<String, String> combination : combinations) {
-            CaseBuilder builder = new CaseBuilder(setup, calls, combination, sizes, anyLines.keySet());
+            CaseBuilder builder = new CaseBuilder(setupLine, callLines, combination, sizes, anyLines.keySet());
             cases.add(builder.build());
             used.addAll(builder.usedVariables());
         }

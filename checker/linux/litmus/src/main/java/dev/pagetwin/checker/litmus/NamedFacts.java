@@ -20,7 +20,6 @@ import java.util.function.BiFunction;
  *     the named facts
  */
 public record NamedFacts(List<Fact> named, List<Integer> narrowed) {
-
     static final NamedFacts NONE = new NamedFacts(List.of(), List.of());
 
     static NamedFacts of(Program program, List<Fact> shown, List<Fact> claimed) {

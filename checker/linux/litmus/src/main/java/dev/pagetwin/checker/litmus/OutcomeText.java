@@ -15,17 +15,19 @@ import java.util.function.ToLongFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Renders an {@link OutcomeTable} or a {@link JointTable}, as text or as rows for the JSON and HTML reports.
+ * Renders an {@link OutcomeTable} or a {@link JointTable}, as text or as rows for the JSON and HTML reports. A column
+ * is a kernel or a design, and a row counts the runs with one outcome. For example:
  *
- * <p>The <em>outcome</em> ({@link Answer}) of a run consists of <em>facts</em>, such as the tag that a call has read. A
- * column is a kernel or a design, and a row counts the runs with one outcome.
+ * <pre>
+ *   4: ldg
+ *     base   patch  outcome
+ *       10       7  4:tag=1
+ *        0       3  4:tag=0 (only with the patch)
+ * </pre>
  *
- * <p>To keep the rows short, the facts are sorted into two groups. The <em>shared</em> facts have the same value in
- * every outcome, and are printed once beside their call. The <em>varying</em> facts are printed in the row of each
- * outcome, after the number of its runs in each column.
- *
- * <p>A <em>case</em> is the test's program for one value of each variable. An {@code any} line of a test stands for an
- * arbitrary call. A fact's <em>usual</em> value, such as the result of a call that succeeds, is not worth printing.
+ * <p>To keep the rows short, only the facts that vary between the outcomes are printed in them. A fact that all
+ * outcomes share is printed once, beside its call. A shared fact is left out if it has its usual value, such as the
+ * result 0, and the test does not ask for it.
  */
 final class OutcomeText {
     private static final int MIN_COLUMN_WIDTH = 8;
@@ -37,12 +39,12 @@ final class OutcomeText {
     private final List<String> headings;
     private final Function<Litmus.Case, List<CaseRuns>> runsOf;
     /** The rows of outcomes, each with the cases that have it. */
-    private final Map<OutcomeTable.Row, List<Litmus.Case>> rows;
+    private final Map<OutcomeRowKey, List<Litmus.Case>> rows;
     /** The outcome of each row. */
     private final List<Answer> outcomes;
 
     /** The facts that the test asks for. They are printed even if they have their usual value. */
-    private final Set<Fact> named = new HashSet<>();
+    private final Set<Fact> askedFacts = new HashSet<>();
 
     private final List<Fact> sharedFacts = new ArrayList<>();
     private final List<Fact> varyingFacts = new ArrayList<>();
@@ -52,19 +54,19 @@ final class OutcomeText {
             Litmus test,
             List<String> headings,
             Function<Litmus.Case, List<CaseRuns>> runsOf,
-            Map<OutcomeTable.Row, List<Litmus.Case>> rows) {
+            Map<OutcomeRowKey, List<Litmus.Case>> rows) {
         this.test = test;
         this.headings = headings;
         this.runsOf = runsOf;
         this.rows = rows;
-        this.outcomes = rows.keySet().stream().map(OutcomeTable.Row::outcome).toList();
+        this.outcomes = rows.keySet().stream().map(OutcomeRowKey::outcome).toList();
 
-        test.cases().forEach(testCase -> named.addAll(testCase.writtenFacts()));
+        test.cases().forEach(testCase -> askedFacts.addAll(testCase.writtenFacts()));
         for (Fact fact : Fact.of(outcomes)) {
-            List<Answer> withCall = outcomesWith(fact.call(), outcomes);
+            List<Answer> withCall = outcomesWithCall(fact.call(), outcomes);
             if (fact.variesAmong(withCall)) {
                 varyingFacts.add(fact);
-            } else if (named.contains(fact) || !fact.isUsualIn(withCall.get(0))) {
+            } else if (askedFacts.contains(fact) || !fact.isUsualIn(withCall.get(0))) {
                 sharedFacts.add(fact);
             }
         }
@@ -74,7 +76,7 @@ final class OutcomeText {
      * The outcomes in which a call was made. A call can be missing from an outcome: the call that replaces an earlier
      * {@code any} line may have made it impossible.
      */
-    private static List<Answer> outcomesWith(int call, List<Answer> outcomes) {
+    private static List<Answer> outcomesWithCall(int call, List<Answer> outcomes) {
         return outcomes.stream()
                 .filter(outcome -> !outcome.calls().get(call).isEmpty())
                 .toList();
@@ -105,26 +107,26 @@ final class OutcomeText {
         Map<String, String> sharedValues = new LinkedHashMap<>();
         for (Fact fact : sharedFacts) {
             // A shared fact has the same value in every outcome, so any outcome will do.
-            Answer example = outcomesWith(fact.call(), outcomes).get(0);
-            sharedValues.putAll(values(List.of(fact), example));
+            Answer example = outcomesWithCall(fact.call(), outcomes).get(0);
+            sharedValues.putAll(valuesByLabel(List.of(fact), example));
         }
         return new OutcomeRows(headings, sharedValues, shown);
     }
 
-    private OutcomeRows.Row reportRow(OutcomeTable.Row row, List<Litmus.Case> cases) {
+    private OutcomeRows.Row reportRow(OutcomeRowKey row, List<Litmus.Case> cases) {
         List<@Nullable Long> counts = countsByColumn(cases, runs -> runs.count(row.outcome()));
-        return new OutcomeRows.Row(counts, values(varyingFacts, row.outcome()), text(row, cases));
+        return new OutcomeRows.Row(counts, valuesByLabel(varyingFacts, row.outcome()), rowText(row, cases));
     }
 
     private OutcomeRows.Row reportFailedRow(String reason, List<Litmus.Case> cases) {
         List<@Nullable Long> counts =
                 countsByColumn(cases, runs -> runs.failure().equals(reason) ? runs.failed() : 0);
         String text = reason.isEmpty() ? "FAILED" : "FAILED: " + reason;
-        return new OutcomeRows.Row(counts, /* facts= */ Map.of(), text + forCases(cases));
+        return new OutcomeRows.Row(counts, /* facts= */ Map.of(), text + forCasesSuffix(cases));
     }
 
     /** The values that an outcome has for some facts, keyed by {@code CALL:FACT}. */
-    private Map<String, String> values(List<Fact> facts, Answer outcome) {
+    private Map<String, String> valuesByLabel(List<Fact> facts, Answer outcome) {
         Map<String, String> values = new LinkedHashMap<>();
         for (Fact fact : facts) {
             if (fact.isIn(outcome)) {
@@ -164,7 +166,7 @@ final class OutcomeText {
     private List<String> callLines(int call, String beforeFacts) {
         List<String> shared = sharedFacts.stream()
                 .filter(fact -> fact.call() == call)
-                .map(fact -> fact.textIn(outcomesWith(call, outcomes).get(0)))
+                .map(fact -> fact.textIn(outcomesWithCall(call, outcomes).get(0)))
                 .sorted(Comparator.comparing(text -> text.startsWith("!")))
                 .toList();
         if (shared.isEmpty() && varyingFacts.stream().noneMatch(fact -> fact.call() == call)) {
@@ -175,34 +177,38 @@ final class OutcomeText {
     }
 
     /** The text of a row: its varying facts, its cases, and any remark. */
-    private String text(OutcomeTable.Row row, List<Litmus.Case> cases) {
+    private String rowText(OutcomeRowKey row, List<Litmus.Case> cases) {
+        String release = row.release().isEmpty() ? "" : " (model: only as Linux " + row.release() + ")";
+        String remark = row.remark() == OutcomeRowKey.RowRemark.NONE ? "" : " (" + row.remark().text + ")";
+        return varyingFactsText(row.outcome()) + forCasesSuffix(cases) + release + remark;
+    }
+
+    /** The varying facts of an outcome, such as {@code 4:tag=1 5:!cont}. */
+    private String varyingFactsText(Answer outcome) {
         String nothingToShow = test.hasAny() ? "every check passes" : "every call succeeds";
         StringJoiner facts = new StringJoiner(" ").setEmptyValue(sharedFacts.isEmpty() ? nothingToShow : "as above");
         // Normally a fact is left out if it is unknown and the test did not ask for it. But if that holds for every
         // varying fact, these facts are printed after all, since the row would otherwise be blank.
-        boolean printsUnknownFacts = varyingFacts.stream().allMatch(fact -> isUnknownAndUnasked(fact, row.outcome()));
+        boolean printsUnknownFacts = varyingFacts.stream().allMatch(fact -> isUnknownAndUnasked(fact, outcome));
         for (int call = 0; call < test.calls().size(); call++) {
             String label = test.labels().get(call);
-            boolean isMadeHere = !row.outcome().calls().get(call).isEmpty();
+            boolean isMadeHere = !outcome.calls().get(call).isEmpty();
             // Say that a call is missing only if some other row has it.
-            if (!isMadeHere && !outcomesWith(call, outcomes).isEmpty()) {
+            if (!isMadeHere && !outcomesWithCall(call, outcomes).isEmpty()) {
                 facts.add("(call " + label + " is not made)");
                 continue;
             }
             for (Fact fact : varyingFacts) {
-                if (fact.call() == call && (printsUnknownFacts || !isUnknownAndUnasked(fact, row.outcome()))) {
-                    facts.add(label + ":" + fact.textIn(row.outcome()));
+                if (fact.call() == call && (printsUnknownFacts || !isUnknownAndUnasked(fact, outcome))) {
+                    facts.add(label + ":" + fact.textIn(outcome));
                 }
             }
         }
-        // The side is a remark such as "only with the patch". EITHER means that there is none.
-        String side = row.side() == OutcomeTable.Side.EITHER ? "" : " (" + row.side().text + ")";
-        String release = row.release().isEmpty() ? "" : " (model: only as Linux " + row.release() + ")";
-        return facts + forCases(cases) + release + side;
+        return facts.toString();
     }
 
     private boolean isUnknownAndUnasked(Fact fact, Answer outcome) {
-        return !named.contains(fact) && fact.isUnreadIn(outcome);
+        return !askedFacts.contains(fact) && fact.isUnreadIn(outcome);
     }
 
     /** The sum of a count over some cases, in each column. It is null for a column that has run none of them. */
@@ -234,7 +240,7 @@ final class OutcomeText {
     /**
      * Names the cases of a row, as " for ...". Empty if the row applies to all cases and the test has no {@code any}.
      */
-    private String forCases(List<Litmus.Case> cases) {
+    private String forCasesSuffix(List<Litmus.Case> cases) {
         return test.hasAny() || cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
     }
 }

@@ -36,20 +36,20 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
      * it can.
      */
     public static RunnableCases of(Litmus parsed, int pageSize, Function<Litmus.Case, @Nullable String> whySkipped) {
-        Litmus written;
+        Litmus forPageSize;
         try {
-            written = parsed.forPageSize(pageSize);
+            forPageSize = parsed.forPageSize(pageSize);
         } catch (BadInput mistake) {
             String reason = "with " + pageSize / 1024 + " KB pages, " + mistake.getMessage();
             return new RunnableCases(
                     parsed.withCases(List.of()),
-                    List.of(statement(parsed.cases().size(), reason)),
+                    List.of(describeSkipped(parsed.cases().size(), reason)),
                     List.of());
         }
         List<Litmus.Case> runnable = new ArrayList<>();
         Map<Map<String, String>, String> reasonByFamily = new HashMap<>();
         Set<Map<String, String>> skippedAsWritten = new HashSet<>();
-        for (Litmus.Case testCase : written.cases()) {
+        for (Litmus.Case testCase : forPageSize.cases()) {
             // If the program as the user wrote it is skipped, skip its whole family. Otherwise, "any" could insert an
             // exit before the unsupported call. That case would run and PASS without testing anything.
             if (skippedAsWritten.contains(testCase.values())) {
@@ -65,15 +65,15 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
                 skippedAsWritten.add(testCase.values());
             }
         }
-        Litmus test = written.withRunnableCases(runnable, reasonByFamily.keySet());
+        Litmus test = forPageSize.withRunnableCases(runnable, reasonByFamily.keySet());
         // A family counts as skipped only if none of its cases runs.
         runnable.forEach(testCase -> reasonByFamily.remove(testCase.values()));
         // One statement for each distinct reason, with the number of families that it stops.
         List<String> skipped = new TreeSet<>(reasonByFamily.values())
                 .stream()
-                        .map(reason -> statement(Collections.frequency(reasonByFamily.values(), reason), reason))
+                        .map(reason -> describeSkipped(Collections.frequency(reasonByFamily.values(), reason), reason))
                         .toList();
-        return new RunnableCases(test, skipped, test.hasAny() ? leftOut(written.cases(), runnable) : List.of());
+        return new RunnableCases(test, skipped, test.hasAny() ? describeLeftOut(forPageSize.cases(), runnable) : List.of());
     }
 
     /** All statements on what does not run. */
@@ -93,7 +93,7 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         return caveats;
     }
 
-    private static String statement(int cases, String reason) {
+    private static String describeSkipped(int cases, String reason) {
         return Phrases.count(cases, "case") + " skipped: " + reason;
     }
 
@@ -101,15 +101,15 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
      * Names the calls that {@code any} did not try: the calls that this kernel or design cannot run, and the calls that
      * do not apply in the state at the {@code any} line.
      */
-    private static List<String> leftOut(List<Litmus.Case> written, List<Litmus.Case> runnable) {
-        Set<Call> ran = chosenCalls(runnable);
-        Set<CallType> typesRun = ran.stream().map(Call::type).collect(Collectors.toSet());
+    private static List<String> describeLeftOut(List<Litmus.Case> allCases, List<Litmus.Case> runnable) {
+        Set<Call> callsRun = chosenCalls(runnable);
+        Set<CallType> typesRun = callsRun.stream().map(Call::type).collect(Collectors.toSet());
         Set<CallType> typesNeverChosen = EnumSet.allOf(CallType.class);
         typesNeverChosen.removeAll(AnyCalls.UNRELATED);
         Set<String> callsThatCannotRun = new LinkedHashSet<>();
-        for (Call call : chosenCalls(written)) {
+        for (Call call : chosenCalls(allCases)) {
             typesNeverChosen.remove(call.type());
-            if (!ran.contains(call)) {
+            if (!callsRun.contains(call)) {
                 // If other calls of the type have run, name the arguments too. Otherwise the type is enough.
                 callsThatCannotRun.add(
                         typesRun.contains(call.type())
@@ -118,9 +118,9 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
             }
         }
         List<String> statements = new ArrayList<>();
-        if (runnable.size() < written.size()) {
+        if (runnable.size() < allCases.size()) {
             statements.add(
-                    "any left out " + Phrases.count(written.size() - runnable.size(), "case") + " that cannot run here"
+                    "any left out " + Phrases.count(allCases.size() - runnable.size(), "case") + " that cannot run here"
                             + (callsThatCannotRun.isEmpty() ? "" : ": " + String.join(", ", callsThatCannotRun)));
         }
         statements.add("any left out what does not apply at its line: "

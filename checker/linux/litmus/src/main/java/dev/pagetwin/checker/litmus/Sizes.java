@@ -25,13 +25,17 @@ public record Sizes(int pageSize) {
     /** Splits a product before each operator. */
     private static final String BEFORE_FACTOR = "(?=[*/])";
 
+    /** Matches {@code 12}, {@code cont} or {@code -pmd}. */
     private static final String OPERAND = "-?(\\d{1,9}|cont|pmd)";
 
-    /** An innermost pair of brackets that is not adjacent to an operand. Group 1 is its content. */
+    /** An innermost pair of brackets, as in {@code 2*(cont-1)} but not {@code 2(cont)}. Group 1 is its content. */
     private static final Pattern BRACKETS = Pattern.compile("(?<![\\w)])\\(([\\w+*/-]+)\\)(?![\\w(])");
 
-    /** Operands that are joined by operators, without brackets. */
+    /** Operands that are joined by operators, without brackets, such as {@code 2*cont-1}. */
     private static final Pattern EXPRESSION = Pattern.compile(OPERAND + "([-+*/]" + OPERAND + "){0,20}");
+
+    /** Matches each of {@code 1}, {@code cont} and {@code 2*cont} in the list {@code 1,cont..2*cont}. */
+    private static final Pattern VALUE_IN_LIST = Pattern.compile("[^,.]+");
 
     /**
      * Returns the value of an expression. Any other text stays as it is.
@@ -49,8 +53,9 @@ public record Sizes(int pageSize) {
         }
         try {
             int sum = 0;
+            // With a leading "+", every term begins with its sign.
             for (String term : ("+" + flat).split(BEFORE_TERM)) {
-                int product = product(term.substring(1));
+                int product = evaluateProduct(term.substring(1));
                 sum = Math.addExact(sum, term.startsWith("-") ? -product : product);
             }
             return Integer.toString(sum);
@@ -95,8 +100,7 @@ public record Sizes(int pageSize) {
 
     /** Applies {@link #pages} or {@link #order} to each value of a list, and to each end of its ranges. */
     static String mapValues(String list, UnaryOperator<String> compute) {
-        return Pattern.compile("[^,.]+")
-                .matcher(list)
+        return VALUE_IN_LIST.matcher(list)
                 .replaceAll(value -> Matcher.quoteReplacement(compute.apply(value.group())));
     }
 
@@ -107,26 +111,27 @@ public record Sizes(int pageSize) {
     public String counter(String name) {
         String resolved = name;
         for (String size : List.of("cont", "pmd")) {
-            int kilobytes = pageSize / 1024 * operand(size);
+            int kilobytes = pageSize / 1024 * evaluateOperand(size);
             resolved = resolved.replace("-" + size + ".", "-" + kilobytes + "kB.");
         }
         return resolved;
     }
 
-    private int product(String term) {
+    private int evaluateProduct(String term) {
         int product = 1;
+        // With a leading "*", every factor begins with its operator.
         for (String factor : ("*" + term).split(BEFORE_FACTOR)) {
-            int operand = operand(factor.substring(1));
+            int operand = evaluateOperand(factor.substring(1));
             product = factor.startsWith("*") ? Math.multiplyExact(product, operand) : product / operand;
         }
         return product;
     }
 
-    private int operand(String text) {
+    private int evaluateOperand(String text) {
         return switch (text) {
             case "cont" -> ContpteRule.blockSize(pageShift(), pageShift());
             case "pmd" -> pageSize / Long.BYTES; // a page table is one page of 8-byte entries
-            default -> text.startsWith("-") ? -operand(text.substring(1)) : Integer.parseInt(text);
+            default -> text.startsWith("-") ? -evaluateOperand(text.substring(1)) : Integer.parseInt(text);
         };
     }
 

@@ -37,8 +37,8 @@ final class EndState {
         if (program.calls().stream().anyMatch(call -> call.type() == CallType.OBSERVE)) {
             return List.of();
         }
-        List<Call> observers = observers(program);
-        CaseResult result = runner.run(test, first.withProgram(program.then(observers)));
+        List<Call> observeCalls = observeAllMappedPages(program);
+        CaseResult result = runner.run(test, first.withProgram(program.then(observeCalls)));
         List<Map.Entry<Answer, CaseResult.Runs>> outcomes = result.outcomes().entrySet().stream()
                 .filter(outcome -> !test.rulesOut(first, first.choice().asWritten(outcome.getKey())))
                 .toList();
@@ -50,12 +50,12 @@ final class EndState {
         String heading = "at the end" + (outcomes.size() > 1 ? " of one run" : "")
                 + (release.isEmpty() ? "" : " as Linux " + release)
                 + (test.cases().size() > 1 ? " (" + test.describe(List.of(first)) + ")" : "");
-        if (observers.isEmpty()) {
+        if (observeCalls.isEmpty()) {
             return Wrap.words("  - ", heading + ", nothing is mapped");
         }
         Table table = new Table("pages", "PTE", "page", "swap slot");
-        for (int i = 0; i < observers.size(); i++) {
-            addRows(table, observers.get(i), shown, program.calls().size() + i);
+        for (int i = 0; i < observeCalls.size(); i++) {
+            addRows(table, observeCalls.get(i), shown, program.calls().size() + i);
         }
         List<String> lines = new ArrayList<>(Wrap.words("  - ", heading + ":"));
         table.lines(Colours.PLAIN, Wrap.WIDTH - INDENT).forEach(line -> lines.add(" ".repeat(INDENT) + line));
@@ -64,7 +64,7 @@ final class EndState {
     }
 
     /** An {@code observe} call for each stretch of pages that is mapped at the end of the program. */
-    private static List<Call> observers(Program program) {
+    private static List<Call> observeAllMappedPages(Program program) {
         Memory memory = Memory.initial(program.setup());
         for (Step step : Variant.inSequence(program).steps()) {
             memory = Objects.requireNonNullElse(step.predict(memory), memory);
@@ -73,17 +73,17 @@ final class EndState {
     }
 
     /**
-     * Adds a row for each run of pages whose cells are equal.
+     * Adds a row for each stretch of pages whose cells are equal.
      *
-     * @param call the index of {@code observer} in the outcome
+     * @param call the index of {@code observe} in the outcome
      */
-    private static void addRows(Table table, Call observer, Answer outcome, int call) {
+    private static void addRows(Table table, Call observe, Answer outcome, int call) {
         int first = 0;
-        for (int page = 1; page <= observer.len(); page++) {
+        for (int page = 1; page <= observe.len(); page++) {
             List<String> cells = new PageCells(outcome, call, first).cells();
-            if (page == observer.len() || !cells.equals(new PageCells(outcome, call, page).cells())) {
-                String last = page - first > 1 ? ".." + (observer.va() + page - 1) : "";
-                String pages = observer.word(Arg.MM) + " " + (observer.va() + first) + last;
+            if (page == observe.len() || !cells.equals(new PageCells(outcome, call, page).cells())) {
+                String last = page - first > 1 ? ".." + (observe.va() + page - 1) : "";
+                String pages = observe.word(Arg.MM) + " " + (observe.va() + first) + last;
                 table.row(pages, cells.get(0), cells.get(1), cells.get(2));
                 first = page;
             }

@@ -33,19 +33,15 @@ import java.util.StringJoiner;
 import java.util.function.Predicate;
 
 /**
- * Runs litmus tests on one or more designs, and turns their outcomes, claims and failures into test results. A failure
- * is shrunk to few steps, and written as a counterexample file. A <em>design</em> is an implementation of the model,
- * which is compared with the specification. Its runs of a test make one column of that test's table of outcomes.
+ * Runs litmus tests on one or more designs, and turns their outcomes, claims and failures into test results. A design
+ * is an implementation that runs on pagetwin's model, and is compared with the specification. Its runs of a test make
+ * one column of that test's table of outcomes. A failure is shrunk to few steps, and written as a counterexample file.
  *
  * <p>{@link #run} is for designs alone. {@link #runBeside} adds the designs to tables that real kernels have filled. An
  * instance accumulates verdicts, so call only one of these two methods, and only once.
- *
- * <p>A <em>claim</em> is a test's assertion about its outcomes. A failure's <em>signature</em> is a line of text that
- * identifies it, so that equal failures can be recognised. A {@link Compare} says what is compared between a design and
- * the specification.
  */
 public final class LitmusDesigns {
-    /** A design, how it is judged, and the heading of its column. */
+    /** A design, the heading of its column, and what is compared between the design and the specification. */
     public record Judged(String heading, Design design, Compare compare) {}
 
     /**
@@ -61,7 +57,10 @@ public final class LitmusDesigns {
     }
 
     /** How many of a test's different failures are shrunk. The table lists all. */
-    private static final int MAX_SHRUNK = 5;
+    private static final int MAX_FAILURES_SHRUNK = 5;
+
+    /** How many designs are named in the sentence that says what was tested. */
+    private static final int MAX_DESIGNS_NAMED = 3;
 
     private final List<Judged> designs;
     private final FailureWriter writer;
@@ -74,7 +73,7 @@ public final class LitmusDesigns {
      * One result for each test and design. The last line of the output counts only these results. It does not count the
      * extra results for claims, counterexamples and tables.
      */
-    private final List<TestResult> verdicts = new ArrayList<>();
+    private final List<TestResult> countedVerdicts = new ArrayList<>();
 
     public LitmusDesigns(List<Judged> designs, RunContext context) {
         this(designs, Failures.writer(context), context);
@@ -104,11 +103,10 @@ public final class LitmusDesigns {
             }
         }
         addUntestedCode(results);
-        StringJoiner conclusion = new StringJoiner("; ").add(FileResults.counts(verdicts));
+        StringJoiner conclusion = new StringJoiner("; ").add(FileResults.counts(countedVerdicts));
         caveats.forEach(conclusion::add);
         List<Design> subjects = designs.stream().map(Judged::design).toList();
-        // Says what was tested. At most three designs are named.
-        String tested = Phrases.first(3, subjects.stream().map(Scope::subject).toList()) + " against the specification";
+        String tested = Phrases.first(MAX_DESIGNS_NAMED, subjects.stream().map(Scope::subject).toList()) + " against the specification";
         return FileResults.of(results, tested, subjects, conclusion.toString());
     }
 
@@ -136,7 +134,7 @@ public final class LitmusDesigns {
     /** Runs a test on the only design. The test's own result comes first, and carries the table. */
     private List<TestResult> runOnSingleDesign(Litmus test) {
         DesignColumn column = runColumn(test, designs.get(0));
-        List<TestResult> results = judge(designs.get(0), column, /* hasGap= */ testCase -> false, column.lines());
+        List<TestResult> results = judge(designs.get(0), column, /* hasGap= */ testCase -> false, new DesignNotes(column).withQuestionAndTable());
         if (!column.table().test().cases().isEmpty()) {
             results.set(0, results.get(0).withOutcomes(column.table().forReports()));
         }
@@ -160,7 +158,7 @@ public final class LitmusDesigns {
         for (Judged subject : designs) {
             List<TestResult> untestedCode = DesignCoverage.gaps(subject.design);
             results.addAll(untestedCode);
-            verdicts.addAll(untestedCode);
+            countedVerdicts.addAll(untestedCode);
         }
     }
 
@@ -183,7 +181,7 @@ public final class LitmusDesigns {
             if (!column.table().test().cases().isEmpty()) {
                 table.add(subject.heading, column.table());
             }
-            for (TestResult result : judge(subject, column, table::hasGap, column.notes())) {
+            for (TestResult result : judge(subject, column, table::hasGap, new DesignNotes(column).lines())) {
                 results.add(new ColumnResult(subject.heading, result));
             }
         }
@@ -204,18 +202,19 @@ public final class LitmusDesigns {
             Judged subject, DesignColumn column, Predicate<Litmus.Case> hasGap, List<String> detail) {
         List<TestResult> results = new ArrayList<>();
         for (DesignFailure failure : column.failures()) {
-            results.add(results.size() < MAX_SHRUNK ? shrinkAndWrite(subject, failure) : reportUnshrunk(failure));
+            results.add(results.size() < MAX_FAILURES_SHRUNK ? shrinkAndWrite(subject, failure) : reportUnshrunk(failure));
         }
-        List<TestResult> claims = column.brokenClaims(hasGap);
-        TestResult verdict = column.verdict(claims).withDetail(String.join("\n", detail));
-        verdicts.add(verdict);
-        caveats.addAll(column.caveats());
-        boolean diverged = !results.isEmpty();
+        DesignVerdict judgement = new DesignVerdict(column);
+        List<TestResult> claims = judgement.unmetClaims(hasGap);
+        TestResult verdict = judgement.ofTest(claims).withDetail(String.join("\n", detail));
+        countedVerdicts.add(verdict);
+        caveats.addAll(judgement.caveats());
+        boolean hasFailed = !results.isEmpty();
         // Results with equal signatures count as one failure, so the test takes the signature of its first failure.
-        results.add(0, diverged ? verdict.withSignature(results.get(0).signature()) : verdict);
+        results.add(0, hasFailed ? verdict.withSignature(results.get(0).signature()) : verdict);
         // Add the results of the claims. If the design has failed, add only the claims that are really broken, and not
         // the claims that merely cannot be judged.
-        claims.stream().filter(claim -> !diverged || claim.isNewFailure()).forEach(results::add);
+        claims.stream().filter(claim -> !hasFailed || claim.isNewFailure()).forEach(results::add);
         return results;
     }
 
@@ -223,7 +222,6 @@ public final class LitmusDesigns {
         // A max of 0 means that the amount of work is not known.
         context.progress().at("shrinking a failure of " + subject.heading, /* steps= */ 0, /* max= */ 0);
         Counterexample counterexample = failure.shrunk(subject.design, subject.compare, context.stop());
-        // failure.origin() says in which test and case the failure occurred.
         return writer.write(counterexample, subject.design, Wrap.words("", failure.origin()));
     }
 

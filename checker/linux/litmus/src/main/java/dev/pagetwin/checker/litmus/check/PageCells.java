@@ -24,12 +24,13 @@ record PageCells(Answer outcome, int call, int page) {
         if (isUnknown("present")) {
             return UNKNOWN;
         }
-        if (!has("present")) {
-            return has("swapped") ? "swap entry" : "none";
+        if (!isYes("present")) {
+            return isYes("swapped") ? "swap entry" : "none";
         }
         List<String> words = new ArrayList<>(List.of(permission()));
         // On arm64, the hardware marks a writable PTE as dirty by clearing its read-only bit.
-        if (has("sw-dirty") || has("write") && value("read-only").equals(Answer.NO)) {
+        boolean isDirtyByHardware = isYes("write") && value("read-only").equals(Answer.NO);
+        if (isYes("sw-dirty") || isDirtyByHardware) {
             words.add("dirty");
         } else if (isUnknown("sw-dirty")) {
             words.add("dirty" + UNKNOWN);
@@ -43,55 +44,55 @@ record PageCells(Answer outcome, int call, int page) {
         if (isUnknown("write")) {
             return "present";
         }
-        if (!has("valid")) {
+        if (!isYes("valid")) {
             return "PROT_NONE";
         }
-        return has("write") ? "writable" : "read-only";
+        return isYes("write") ? "writable" : "read-only";
     }
 
     private String physicalPage() {
-        if (!has("resident")) {
+        if (!isYes("resident")) {
             return isUnknown("resident") ? UNKNOWN : Answer.NOTHING;
         }
-        if (has("zero")) {
+        if (isYes("zero")) {
             return "zero page";
         }
-        List<String> words = new ArrayList<>(List.of(kind()));
+        List<String> words = new ArrayList<>(List.of(backing()));
         addNumber(words, Answer.ORDER, /* usual= */ "0");
         addFlag(words, "dirty", "PG_dirty");
         addFlag(words, "mte-tagged", "tagged");
         // A mapcount is only worth printing if the page is mapped more than once.
         if (!value("mapcount").equals("0")) {
-            addNumber(words, "mapcount", "1");
+            addNumber(words, "mapcount", /* usual= */ "1");
         }
-        addNumber(words, "node", "0");
+        addNumber(words, "node", /* usual= */ "0");
         return String.join(", ", words);
     }
 
-    private String kind() {
+    private String backing() {
         if (value("swapbacked").equals(Answer.NO)) {
             return "lazyfree";
         }
-        if (has("swapcache")) {
+        if (isYes("swapcache")) {
             return "swap cache";
         }
         if (isUnknown("anon")) {
             return "resident";
         }
-        return has("anon") ? "anon" : "shmem";
+        return isYes("anon") ? "anon" : "shmem";
     }
 
     private String slot() {
         List<String> words = new ArrayList<>();
-        addNumber(words, Answer.SWAP_COUNT, "0");
+        addNumber(words, Answer.SWAP_COUNT, /* usual= */ "0");
         addFlag(words, Answer.SAVED_TAGS, "saved tags");
         return words.isEmpty() ? Answer.NOTHING : String.join(", ", words);
     }
 
     /** Adds {@code word} if the fact is true, and {@code word?} if it is unknown. */
     private void addFlag(List<String> words, String fact, String word) {
-        if (has(fact) || isUnknown(fact)) {
-            words.add(has(fact) ? word : word + UNKNOWN);
+        if (isYes(fact) || isUnknown(fact)) {
+            words.add(isYes(fact) ? word : word + UNKNOWN);
         }
     }
 
@@ -102,7 +103,7 @@ record PageCells(Answer outcome, int call, int page) {
         }
     }
 
-    private boolean has(String fact) {
+    private boolean isYes(String fact) {
         return value(fact).equals(Answer.YES);
     }
 

@@ -16,13 +16,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * What the runs of a litmus test have shown, before {@link LitmusVerdicts} turns it into PASS, FAIL, SKIP or
- * INCONCLUSIVE. There are three kinds: one unmet claim, a whole test on one design or kernel, and the joint table of
- * several.
+ * INCONCLUSIVE. There are three kinds of evidence:
  *
- * <p>A <em>claim</em> is an assertion of the test about its outcomes. A <em>design</em> is an implementation of
- * pagetwin's model. Results with equal <em>signatures</em> are counted as one failure. A result is <em>beyond the
- * model</em> if it is inconclusive only because of a limit of pagetwin. A <em>fact</em> is a property of the memory's
- * state that a test can ask for. A <em>case</em> is one combination of the test's parameters.
+ * <ul>
+ *   <li>{@link OpenClaim}: one assertion of the test, such as {@code require 5:tag=1}, that is not met.
+ *   <li>{@link Outcomes}: a whole test on one design or kernel.
+ *   <li>{@link JointOutcomes}: a test on several designs or kernels, side by side.
+ * </ul>
+ *
+ * <p>A result is <em>beyond the model</em> if it is inconclusive only because pagetwin's model is limited. Results with
+ * equal signatures are counted as one failure.
  */
 public sealed interface LitmusEvidence {
     /** The name of the result in reports. */
@@ -62,11 +65,11 @@ public sealed interface LitmusEvidence {
     /**
      * The limits that the model has met in a test.
      *
-     * @param runsLeftOut says which runs were not made, or is null
-     * @param lackedFacts the facts that the test asks for, and that no run knows
+     * @param whyRunsWereLeftOut says which runs were not made, or is null
+     * @param factsMissingFromModel the facts that the test asks for, and that no run knows
      * @param caveats remarks on what was left untested, which the message of a PASS must include
      */
-    record ModelLimits(@Nullable String runsLeftOut, List<String> lackedFacts, List<String> caveats) {
+    record ModelLimits(@Nullable String whyRunsWereLeftOut, List<String> factsMissingFromModel, List<String> caveats) {
         /** No limits, as for a test on a real kernel. */
         public static final ModelLimits NONE = new ModelLimits(null, List.of(), List.of());
     }
@@ -98,7 +101,7 @@ public sealed interface LitmusEvidence {
             if (table.unanswered() > 0) {
                 return Optional.of("no outcome for " + Phrases.count(table.unanswered(), "case") + " of " + test());
             }
-            return firstClaimMessage(claim -> claim.isInconclusive() && !claim.isBeyondModel());
+            return messageOfFirstClaim(claim -> claim.isInconclusive() && !claim.isBeyondModel());
         }
 
         /**
@@ -106,10 +109,10 @@ public sealed interface LitmusEvidence {
          * empty.
          */
         Optional<String> unknown() {
-            return firstClaimMessage(TestResult::isBeyondModel).or(() -> Optional.ofNullable(limits.runsLeftOut));
+            return messageOfFirstClaim(TestResult::isBeyondModel).or(() -> Optional.ofNullable(limits.whyRunsWereLeftOut));
         }
 
-        private Optional<String> firstClaimMessage(Predicate<TestResult> chosen) {
+        private Optional<String> messageOfFirstClaim(Predicate<TestResult> chosen) {
             return openClaims.stream().filter(chosen).map(TestResult::message).findFirst();
         }
 
@@ -128,21 +131,21 @@ public sealed interface LitmusEvidence {
         boolean asksOnlyForLackedFacts() {
             boolean claimsHold = openClaims.isEmpty()
                     && table.test().claims().stream().anyMatch(claim -> claim.kind() != Claim.Kind.ASSUME);
-            return !limits.lackedFacts.isEmpty() && !claimsHold;
+            return !limits.factsMissingFromModel.isEmpty() && !claimsHold;
         }
 
         /** The message of a test that is neither failed nor inconclusive. */
         private String conclusiveMessage() {
             if (asksOnlyForLackedFacts()) {
-                return "the model lacks the fact " + String.join(", and ", limits.lackedFacts) + " here";
+                return "the model lacks the fact " + String.join(", and ", limits.factsMissingFromModel) + " here";
             }
-            StringJoiner answer = new StringJoiner("; ").add(counts());
-            int held = table.test().claims().size() - openClaims.size();
-            if (held > 0) {
-                answer.add(Phrases.count(held, "claim") + (held == 1 ? " holds" : " hold"));
+            StringJoiner message = new StringJoiner("; ").add(counts());
+            int claimsThatHold = table.test().claims().size() - openClaims.size();
+            if (claimsThatHold > 0) {
+                message.add(Phrases.count(claimsThatHold, "claim") + (claimsThatHold == 1 ? " holds" : " hold"));
             }
-            limits.caveats.forEach(answer::add);
-            return answer.toString();
+            limits.caveats.forEach(message::add);
+            return message.toString();
         }
 
         private String counts() {
@@ -185,8 +188,8 @@ public sealed interface LitmusEvidence {
                 open().ifPresent(inconclusive -> message.add(inconclusive.message()));
             }
             message.add(table.summary());
-            headings(TestResult::isNewFailure).ifPresent(names -> message.add("it fails on " + names));
-            headings(TestResult::isSkipped).ifPresent(names -> message.add("it is skipped on " + names));
+            headingsWhere(TestResult::isNewFailure).ifPresent(names -> message.add("it fails on " + names));
+            headingsWhere(TestResult::isSkipped).ifPresent(names -> message.add("it is skipped on " + names));
             return message.toString();
         }
 
@@ -194,7 +197,7 @@ public sealed interface LitmusEvidence {
          * Joins the headings of the columns whose result for this test matches {@code verdict}. Empty if no column
          * matches.
          */
-        private Optional<String> headings(Predicate<TestResult> verdict) {
+        private Optional<String> headingsWhere(Predicate<TestResult> verdict) {
             return columns.stream()
                     .filter(column -> column.isOfTest(table.test().name()) && verdict.test(column.result()))
                     .map(ColumnResult::heading)

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.check.DesignColumn;
+import dev.pagetwin.checker.litmus.check.DesignVerdict;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.run.CaseResult;
 import dev.pagetwin.checker.litmus.run.ModelLimit;
@@ -175,7 +176,7 @@ class ConformancePropertyTest {
     }
 
     private static boolean isTooLarge(DesignColumn model) {
-        return model.verdict(List.of()).message().matches(".*(room for|a free folio|too many|runs of more than).*");
+        return new DesignVerdict(model).ofTest(List.of()).message().matches(".*(room for|a free folio|too many|runs of more than).*");
     }
 
     private static boolean meetsBugOfLinux(DesignColumn model) {

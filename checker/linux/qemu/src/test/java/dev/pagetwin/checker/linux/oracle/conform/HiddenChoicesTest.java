@@ -9,6 +9,7 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.check.DesignColumn;
+import dev.pagetwin.checker.litmus.check.DesignVerdict;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -55,7 +56,7 @@ class HiddenChoicesTest {
                 List<Answer> allowed = model.allowed(test.cases().get(0), release);
 
                 assertThat(allowed).as(line).isNotEmpty();
-                assertThat(model.caveats()).as(line).isEmpty();
+                assertThat(new DesignVerdict(model).caveats()).as(line).isEmpty();
                 assertThat(kernel.outcomes(test).get(0).differencesFromClosest(allowed))
                         .as(line)
                         .isEmpty();

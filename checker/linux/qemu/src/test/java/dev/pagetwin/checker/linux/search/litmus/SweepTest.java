@@ -30,6 +30,7 @@ import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.OutcomeTable;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.check.DesignColumn;
+import dev.pagetwin.checker.litmus.check.DesignVerdict;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.OpenClaim;
@@ -519,7 +520,7 @@ class SweepTest {
                 DesignColumn.run(parse(text), Designs.reference(), Compare.STATE, Progress.NONE, Stop.NEVER);
         JointTable joint = new JointTable();
         joint.add("linux", table(text, "small-folios on mmap len=2", null));
-        assertThat(reference.brokenClaims(joint::hasGap))
+        assertThat(new DesignVerdict(reference).unmetClaims(joint::hasGap))
                 .extracting(TestResult::verdict)
                 .containsExactly(Verdict.FAIL);
 
@@ -532,7 +533,7 @@ class SweepTest {
                         "       1       0  o:!valid for n=2",
                         "       0       1  o:valid for n=2 (a gap in pagetwin's model)",
                         "  - Linux differs from the model in o:valid");
-        assertThat(reference.brokenClaims(joint::hasGap))
+        assertThat(new DesignVerdict(reference).unmetClaims(joint::hasGap))
                 .extracting(TestResult::verdict)
                 .containsExactly(Verdict.INCONCLUSIVE);
     }

@@ -1,0 +1,93 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Parses the setup line and the call lines of a litmus test, for one value of each variable. {@link CaseBuilder} uses
+ * it. For example, with {@code n=2} and contpte blocks of 16 pages, the line {@code mmap len=$n*cont} gives the call
+ * {@code mmap len=32}.
+ *
+ * <p>A mistake is reported as {@link BadInput}, with the line and column of the wrong word.
+ */
+final class CallLineParser {
+    /** The use of a variable, such as {@code $n}. */
+    static final Pattern VARIABLE = Pattern.compile("\\$\\w*");
+
+    private static final List<String> CALL_NAMES =
+            Stream.of(CallType.values()).map(CallType::text).toList();
+
+    /** Matches {@code delay=*} and {@code fail-nth=*}. Group 1 is the name of the argument. */
+    private static final String SWEPT_ARGUMENT = "^(delay|fail-nth)=\\*$";
+
+    private final Map<String, String> valueByVariable;
+    private final Sizes sizes;
+    private final Set<String> usedVariables = new HashSet<>();
+
+    CallLineParser(Map<String, String> valueByVariable, Sizes sizes) {
+        this.valueByVariable = valueByVariable;
+        this.sizes = sizes;
+    }
+
+    /** Parses a call word by word, so that an error message can point to the wrong word. */
+    Call parseCall(List<LitmusWord> words) {
+        String name = withVariablesReplaced(words.get(0));
+        if (!CALL_NAMES.contains(name)) {
+            throw BadInput.unknown(words.get(0).place(), name, "a call", CALL_NAMES, "linux list calls");
+        }
+        StringBuilder text = new StringBuilder(name);
+        for (LitmusWord word : words.subList(1, words.size())) {
+            String argument = word.parse(() -> withComputedSize(withVariablesReplaced(word)));
+            // A "*" is parsed as 1 for now. Each run sets its real value.
+            text.append(" " + argument.replaceFirst(SWEPT_ARGUMENT, "$1=1"));
+            // Parse the text so far, only to check it.
+            word.parse(() -> Call.parse(text.toString()));
+        }
+        Call call = Call.parse(text.toString());
+        // The call "observe" reports the state of pages, by default of only three. The assertions of a test may be
+        // about any page, so ask for all of them with view=each.
+        boolean observesOnlySomePages = call.type() == CallType.OBSERVE && !call.has(Arg.VIEW);
+        return observesOnlySomePages ? call.with(Arg.VIEW, "each") : call;
+    }
+
+    /**
+     * Replaces a symbolic size in an argument with its number. For example, {@code len=2*cont} becomes {@code len=32}
+     * if a contpte block has 16 pages. Two arguments take a folio order, and all others a number of pages.
+     */
+    private String withComputedSize(String argument) {
+        String prefix = argument.substring(0, argument.indexOf('=') + 1); // such as "len=", or empty without a "="
+        String value = argument.substring(prefix.length());
+        String computed = switch (prefix) {
+            case "" -> value;
+            case "order=", "hugetlb=" -> sizes.order(value);
+            default -> sizes.pages(value);
+        };
+        return prefix + computed;
+    }
+
+    /** A word's text with each variable replaced by its value. Records the variables as used. */
+    String withVariablesReplaced(LitmusWord word) {
+        return VARIABLE.matcher(word.text()).replaceAll(found -> {
+            String variable = found.group().substring(1);
+            String value = valueByVariable.get(variable);
+            if (value == null) {
+                throw word.part(found.start(), found.group()).unexpected("a variable of a for line");
+            }
+            usedVariables.add(variable);
+            return Sizes.asOperand(value);
+        });
+    }
+
+    /** The variables that have occurred in the lines parsed so far. */
+    Set<String> usedVariables() {
+        return usedVariables;
+    }
+}

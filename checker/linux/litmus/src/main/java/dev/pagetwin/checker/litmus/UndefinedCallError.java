@@ -1,0 +1,81 @@
+package dev.pagetwin.checker.litmus;
+
+import java.util.function.IntFunction;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Limits;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Builds the error for a call of a litmus test whose effect the specification does not define. {@link CaseBuilder}
+ * throws it.
+ *
+ * <p>The error suggests remedies, in the form "CALL needs ARGUMENT=VALUE in line 1". A remedy is one changed argument
+ * that would make the whole program defined. That argument may belong to the call itself, to an earlier call, or to the
+ * setup.
+ */
+final class UndefinedCallError {
+    /** How many calls before an undefined call are searched for an argument that would make it defined. */
+    private static final int MAX_EARLIER_CALLS_SEARCHED = 20;
+
+    private UndefinedCallError() {}
+
+    /**
+     * Builds the error for a program whose last call is undefined.
+     *
+     * @param lineOfCall gives the line of the test for the index of a call
+     */
+    static BadInput atLastCall(Program written, IntFunction<LitmusWord> lineOfCall) {
+        Program program = Variant.inSequence(written);
+        int last = program.calls().size() - 1;
+        List<String> remedies = new ArrayList<>();
+        for (int i = last; i >= Math.max(0, last - MAX_EARLIER_CALLS_SEARCHED); i--) {
+            int index = i;
+            String where = index == last ? "" : " in line " + lineOfCall.apply(index).line();
+            Function<Call, Program> replacingCall = edited -> program.with(index, old -> edited);
+            for (String argument : remediesIn(program.calls().get(index), replacingCall)) {
+                remedies.add(argument + where);
+            }
+        }
+        for (String argument : remediesIn(program.setup(), edited -> new Program(edited, program.calls()))) {
+            remedies.add("setup " + argument);
+        }
+        LitmusWord line = lineOfCall.apply(last);
+        return remedies.isEmpty()
+                ? line.unexpected("a call that the specification defines with these arguments, VMAs and settings")
+                : line.mistake(line.text() + " needs " + String.join(", or ", remedies));
+    }
+
+    /**
+     * Finds the arguments of a call that can make the program defined. It tries every named value of every argument,
+     * and returns the first working value of each argument as {@code name=value}.
+     *
+     * @param programWith puts an edited call into the program
+     */
+    private static List<String> remediesIn(Call call, Function<Call, Program> programWith) {
+        List<String> arguments = new ArrayList<>();
+        for (Arg arg : call.type().args()) {
+            // Arguments that every call takes are not offered as remedies.
+            if (Arg.COMMON.contains(arg)) {
+                continue;
+            }
+            for (String value : arg.words()) {
+                Program edited = programWith.apply(call.with(arg, value));
+                if (Limits.consistent(edited.setup()) && isFullyDefined(edited)) {
+                    arguments.add(arg.text() + "=" + value);
+                    break;
+                }
+            }
+        }
+        return arguments;
+    }
+
+    private static boolean isFullyDefined(Program program) {
+        // defined() drops the calls that are undefined.
+        return program.equals(program.defined());
+    }
+}

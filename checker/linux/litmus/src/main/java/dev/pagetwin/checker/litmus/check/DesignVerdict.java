@@ -1,0 +1,119 @@
+package dev.pagetwin.checker.litmus.check;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.litmus.Claim;
+import dev.pagetwin.checker.litmus.ClaimCheck;
+import dev.pagetwin.checker.litmus.Fact;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.UnmetClaim;
+import dev.pagetwin.checker.litmus.run.CaseResult;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.verdict.LitmusEvidence;
+import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.OpenClaim;
+import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.Outcomes;
+import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Judges the runs of a litmus test on one design, for {@link LitmusDesigns}. It gives a result for each claim that is
+ * not met, the result of the whole test, and the caveats that a PASS must mention.
+ */
+public record DesignVerdict(DesignColumn column) {
+    /**
+     * A result for each claim that does not hold, or cannot be judged. A claim that is broken only in cases where the
+     * model has a gap does not fail.
+     *
+     * @param hasGap whether a real kernel has shown an outcome of a case that the model does not allow
+     */
+    public List<TestResult> unmetClaims(Predicate<Litmus.Case> hasGap) {
+        List<Litmus.Case> cases = column.test().cases();
+        if (cases.isEmpty()) {
+            return List.of();
+        }
+        List<UnmetClaim> claims = ClaimCheck.unmetIn(column.table(), /* namesCases= */ true);
+        if (cases.stream().anyMatch(hasGap)) {
+            // Check the claims a second time, on only the cases without a gap.
+            List<Claim> brokenOutsideGaps = ClaimCheck.unmetIn(column.table(hasGap.negate()), /* namesCases= */ false).stream()
+                    .filter(DesignVerdict::isBrokenRequirement)
+                    .map(UnmetClaim::claim)
+                    .toList();
+            claims.replaceAll(unmet -> {
+                boolean isBrokenOnlyInGaps = isBrokenRequirement(unmet) && !brokenOutsideGaps.contains(unmet.claim());
+                return isBrokenOnlyInGaps ? unmet.inGap() : unmet;
+            });
+        }
+        return claims.stream().map(OpenClaim::new).map(LitmusVerdicts::judge).toList();
+    }
+
+    /** Whether a claim other than an assumption is broken. */
+    private static boolean isBrokenRequirement(UnmetClaim unmet) {
+        return unmet.cause() == UnmetClaim.Cause.BROKEN && !unmet.isAssumption();
+    }
+
+    /** The result of the test, given its {@link #unmetClaims}. */
+    public TestResult ofTest(List<TestResult> unmetClaims) {
+        Litmus test = column.test();
+        if (test.cases().isEmpty()) {
+            // Every case was skipped.
+            return ModelVerdicts.judge(new Inapplicable(test.name(), String.join("; ", column.runnableCases().skipped())));
+        }
+        long failedCases =
+                column.failedCases();
+        if (failedCases > 0) {
+            return ModelVerdicts.judge(new Diverged(
+                    test.name(),
+                    "the design fails in " + failedCases + " of "
+                            + Phrases.count(test.cases().size(), "case")));
+        }
+        return LitmusVerdicts.judge(new Outcomes(column.table(), unmetClaims, column.runsInTable(), column.isInterrupted(), modelLimits()));
+    }
+
+    /** Collects for the verdict what the model has left open: runs that were not made, and facts that it lacks. */
+    private LitmusEvidence.ModelLimits modelLimits() {
+        // Why the first incomplete case did not make all its runs. Stays null if every case is complete.
+        String runsLeftOut = null;
+        for (CaseResult result : column.allResults()) {
+            if (runsLeftOut == null) {
+                runsLeftOut = result.incomplete();
+            }
+        }
+        // The facts that the model does not have at all, as opposed to those that a known difference from Linux hides.
+        List<String> lackedFacts = unknownFacts().stream()
+                .filter(name -> column.lacks(column.test(), name))
+                .filter(name -> column.limitsHiding(name, column.test().cases()).isEmpty())
+                .toList();
+        return new LitmusEvidence.ModelLimits(runsLeftOut, lackedFacts, caveats());
+    }
+
+    /** Short phrases for the command's summary line, which say what these runs have left untested. */
+    public List<String> caveats() {
+        List<String> caveats = new ArrayList<>(column.runnableCases().caveats());
+        if (!column.limitsMet().isEmpty()) {
+            caveats.add("a limit of the model makes some facts unknown");
+        } else if (!unknownFacts().isEmpty()) {
+            caveats.add("some facts are unknown");
+        }
+        boolean asksForInjection =
+                column.test().cases().stream().anyMatch(testCase -> testCase.injected() != Program.NO_CALL);
+        if (asksForInjection && column.injectedRuns() == 0) {
+            caveats.add("fail-nth injected no failure in a test");
+        }
+        return caveats;
+    }
+
+    /** The names of the facts that the test asks for, and that are unknown somewhere in the table. */
+    private List<String> unknownFacts() {
+        return column.test().cases().stream()
+                .flatMap(testCase -> testCase.writtenFacts().stream()
+                        .filter(fact -> fact.isUnknownIn(column.runsOf(testCase).outcomes())))
+                .map(Fact::name)
+                .distinct()
+                .toList();
+    }
+}
