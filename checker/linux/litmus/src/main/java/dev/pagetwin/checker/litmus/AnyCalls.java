@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  */
 public final class AnyCalls {
     /** The calls that do not act on the pages under test. */
-    static final Set<CallType> UNRELATED = EnumSet.of(
+    static final Set<CallType> TYPES_NEVER_TRIED = EnumSet.of(
             CallType.SETUP,
             CallType.OBSERVE,
             CallType.MTE_STATE,
@@ -63,11 +63,11 @@ public final class AnyCalls {
         this.programInFile = programInFile;
         boolean usesFile = programInFile.uses(Arg.MAP) || programInFile.calls().stream().anyMatch(call -> isOnFile(call.type()));
         // An access goes to a granule that the test itself uses, and writes values that the test does not.
-        int granule = Answer.writtenGranules(programInFile)[0];
+        int granule = RunOutcome.writtenGranules(programInFile)[0];
         int data = unusedValue(programInFile, Arg.DATA);
         int tag = unusedValue(programInFile, Arg.TAG);
         for (CallType type : CallType.values()) {
-            if (UNRELATED.contains(type) || (isOnFile(type) && !usesFile)) {
+            if (TYPES_NEVER_TRIED.contains(type) || (isOnFile(type) && !usesFile)) {
                 continue;
             }
             for (Call form : formsOf(type)) {
@@ -90,7 +90,7 @@ public final class AnyCalls {
      * elsewhere. There must be room for two destinations: an address that is aligned to the folio size, and the address
      * one page later.
      */
-    static int withRoomToMove(int pages, Call setup) {
+    static int pagesWithRoomToMove(int pages, Call setup) {
         int folioSize = folioPages(setup);
         int alignedDestination = (pages + folioSize - 1) / folioSize * folioSize; // rounded up to whole folios
         int roomToMisalign = folioSize > 1 ? 1 : 0;
@@ -118,7 +118,7 @@ public final class AnyCalls {
      * Returns the candidates whose effect the specification predicts in this state. Other calls may crash a kernel, so
      * they are left out even in a test with {@code unchecked=yes}.
      */
-    List<Call> definedIn(Memory memory) {
+    List<Call> candidatesDefinedIn(Memory memory) {
         Set<Call> calls = new LinkedHashSet<>();
         Set<Range> ranges = candidateRanges(memory);
         // The number of a process that does not exist yet, as the child of a fork.

@@ -19,12 +19,12 @@ import java.util.stream.Collectors;
  * program. For example, if two calls are chosen for the file {@code mmap; any 2; read}, then {@code read} has the index
  * 2 in the file and 3 in the program.
  *
- * @param calls the chosen calls, in order
- * @param places for each call of the file, its index in the program. That is {@link Program#NO_CALL} for an {@code any}
+ * @param chosenCalls the chosen calls, in order
+ * @param programIndexes for each call of the file, its index in the program. That is {@link Program#NO_CALL} for an {@code any}
  *     line, and for a call that is dropped because it is not defined after the chosen ones. Empty for a test without
  *     {@code any}
  */
-public record AnyChoice(List<Call> calls, List<Integer> places) {
+public record AnyChoice(List<Call> chosenCalls, List<Integer> programIndexes) {
     /** The choice of a test without {@code any}. */
     static final AnyChoice NONE = new AnyChoice(List.of(), List.of());
 
@@ -33,29 +33,29 @@ public record AnyChoice(List<Call> calls, List<Integer> places) {
 
     /** Whether the test has an {@code any} line. */
     boolean hasAnyLine() {
-        return !places.isEmpty();
+        return !programIndexes.isEmpty();
     }
 
     /** The index in the program of a call of the file, or {@link Program#NO_CALL}. */
-    int placeOf(int call) {
-        return !hasAnyLine() || call == Program.NO_CALL ? call : places.get(call);
+    int indexInProgram(int call) {
+        return !hasAnyLine() || call == Program.NO_CALL ? call : programIndexes.get(call);
     }
 
     /** The index in the file of a call of the program. */
-    int writtenAt(int programIndex) {
-        return hasAnyLine() ? places.indexOf(programIndex) : programIndex;
+    int indexInFile(int programIndex) {
+        return hasAnyLine() ? programIndexes.indexOf(programIndex) : programIndex;
     }
 
     /** Turns the facts of the program's calls into those of the file's, so that all choices can share a table. */
-    public Answer asWritten(Answer ofProgram) {
-        if (!hasAnyLine() || ofProgram.calls().isEmpty()) {
+    public RunOutcome renumberedAsInFile(RunOutcome ofProgram) {
+        if (!hasAnyLine() || ofProgram.factsByCall().isEmpty()) {
             return ofProgram;
         }
         List<Map<String, List<String>>> written = new ArrayList<>();
-        for (int programIndex : places) {
-            written.add(programIndex == Program.NO_CALL ? Map.of() : ofProgram.calls().get(programIndex));
+        for (int programIndex : programIndexes) {
+            written.add(programIndex == Program.NO_CALL ? Map.of() : ofProgram.factsByCall().get(programIndex));
         }
-        return new Answer(written);
+        return new RunOutcome(written);
     }
 
     /** A call as a user writes it, without the arguments that have their defaults. */
@@ -75,15 +75,15 @@ public record AnyChoice(List<Call> calls, List<Integer> places) {
         Set<String> texts = new LinkedHashSet<>();
         List<AnyChoice> sequences = new ArrayList<>();
         for (AnyChoice choice : choices) {
-            if (choice.calls.size() > 1) {
+            if (choice.chosenCalls.size() > 1) {
                 sequences.add(choice);
             } else {
-                singleCalls.addAll(choice.calls);
+                singleCalls.addAll(choice.chosenCalls);
                 texts.add(choice.text());
             }
         }
         List<AnyChoice> shown = sequences.stream()
-                .filter(choice -> Collections.disjoint(singleCalls, choice.calls))
+                .filter(choice -> Collections.disjoint(singleCalls, choice.chosenCalls))
                 .limit(SEQUENCES_SHOWN)
                 .toList();
         shown.forEach(choice -> texts.add(choice.text()));
@@ -94,8 +94,8 @@ public record AnyChoice(List<Call> calls, List<Integer> places) {
     }
 
     private String text() {
-        return calls.isEmpty()
+        return chosenCalls.isEmpty()
                 ? "no call"
-                : calls.stream().map(call -> text(call)).collect(Collectors.joining(" then "));
+                : chosenCalls.stream().map(call -> text(call)).collect(Collectors.joining(" then "));
     }
 }

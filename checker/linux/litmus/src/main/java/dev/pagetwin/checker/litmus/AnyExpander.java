@@ -104,7 +104,7 @@ final class AnyExpander {
         Set<Object> keys = new HashSet<>();
         expanded.removeIf(testCase -> !keys.add(testCase.key()));
         expanded.sort(
-                Comparator.comparingInt(testCase -> testCase.choice().calls().size()));
+                Comparator.comparingInt(testCase -> testCase.anyChoice().chosenCalls().size()));
         return expanded;
     }
 
@@ -143,7 +143,7 @@ final class AnyExpander {
         if (maxCalls == 0) {
             return;
         }
-        List<Call> calls = candidates.definedIn(prefix.memory);
+        List<Call> calls = candidates.candidatesDefinedIn(prefix.memory);
         double estimatedNewCases = Math.pow(calls.size(), maxCalls);
         if (cases.size() + estimatedNewCases > maxCases) {
             throw word.unexpected("at most " + Phrases.count(MAX_CASES, "case") + " in all; "
@@ -189,19 +189,19 @@ final class AnyExpander {
         if (!program.uses(Arg.RACE) || isNoLessCheckedThanFile(program)) {
             AnyChoice choice = new AnyChoice(complete.chosen, List.copyOf(programIndexes));
             cases.add(new Litmus.Case(
-                    written.values(),
+                    written.valueByVariable(),
                     program,
                     // The indexes of the calls with fail-nth=* and delay=* have shifted.
-                    choice.placeOf(written.injected()),
-                    choice.placeOf(written.preempted()),
-                    written.facts().movedBy(choice),
+                    choice.indexInProgram(written.sweptFailureCall()),
+                    choice.indexInProgram(written.sweptDelayCall()),
+                    written.facts().renumberedFor(choice),
                     choice));
         }
     }
 
     /** Whether the program can run, and needs {@code unchecked=yes} only if the written program does too. */
     private boolean isNoLessCheckedThanFile(Program program) {
-        Program runnableForm = Variant.runnable(program);
+        Program runnableForm = Variant.runnableFormOrNull(program);
         if (runnableForm == null) {
             return false;
         }

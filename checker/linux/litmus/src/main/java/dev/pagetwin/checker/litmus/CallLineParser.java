@@ -45,11 +45,11 @@ final class CallLineParser {
         }
         StringBuilder text = new StringBuilder(name);
         for (LitmusWord word : words.subList(1, words.size())) {
-            String argument = word.parse(() -> withComputedSize(withVariablesReplaced(word)));
+            String argument = word.withErrorsHere(() -> withComputedSize(withVariablesReplaced(word)));
             // A "*" is parsed as 1 for now. Each run sets its real value.
             text.append(" " + argument.replaceFirst(SWEPT_ARGUMENT, "$1=1"));
             // Parse the text so far, only to check it.
-            word.parse(() -> Call.parse(text.toString()));
+            word.withErrorsHere(() -> Call.parse(text.toString()));
         }
         Call call = Call.parse(text.toString());
         // The call "observe" reports the state of pages, by default of only three. The assertions of a test may be
@@ -67,8 +67,8 @@ final class CallLineParser {
         String value = argument.substring(prefix.length());
         String computed = switch (prefix) {
             case "" -> value;
-            case "order=", "hugetlb=" -> sizes.order(value);
-            default -> sizes.pages(value);
+            case "order=", "hugetlb=" -> sizes.evaluateAsOrder(value);
+            default -> sizes.evaluateAsPages(value);
         };
         return prefix + computed;
     }
@@ -79,7 +79,7 @@ final class CallLineParser {
             String variable = found.group().substring(1);
             String value = valueByVariable.get(variable);
             if (value == null) {
-                throw word.part(found.start(), found.group()).unexpected("a variable of a for line");
+                throw word.withTextAt(found.start(), found.group()).unexpected("a variable of a for line");
             }
             usedVariables.add(variable);
             return Sizes.asOperand(value);

@@ -80,33 +80,33 @@ public enum CallMeasure {
      * @param word the word of the test that names the measure
      * @param index the call's index in the program
      */
-    void check(LitmusWord word, Program program, int index) {
+    void requireMeasurable(LitmusWord word, Program program, int index) {
         // The call must not be part of a race. A call with race=N races with the N calls after it.
         for (int first = 0; first <= index; first++) {
             int racingCalls = program.calls().get(first).get(Arg.RACE);
-            word.expect(
+            word.rejectUnless(
                     racingCalls == 0 || first + racingCalls < index,
                     "a call outside the race, whose calls share their costs and counters");
         }
         CallType type = program.calls().get(index).type();
-        word.expect(
+        word.rejectUnless(
                 this != FAULTS || CPU_ACCESSES.contains(type),
                 "a load or store of the process; vmstat.pgfault counts the faults of " + type.text());
-        word.expect(this != COPIES || BREAKING_COW.contains(type), "a call that can copy on write, such as store");
-        word.expect(this != SMAPS || type != CallType.EXIT, "a call after which the process exists");
+        word.rejectUnless(this != COPIES || BREAKING_COW.contains(type), "a call that can copy on write, such as store");
+        word.rejectUnless(this != SMAPS || type != CallType.EXIT, "a call after which the process exists");
     }
 
     /**
      * Returns an outcome without its measures. Any patch may change costs and counters, so they do not count as
      * behaviour.
      */
-    static Answer removeFrom(Answer outcome) {
+    static RunOutcome removeFrom(RunOutcome outcome) {
         List<Map<String, List<String>>> calls = new ArrayList<>();
-        for (Map<String, List<String>> facts : outcome.calls()) {
+        for (Map<String, List<String>> facts : outcome.factsByCall()) {
             Map<String, List<String>> kept = new LinkedHashMap<>(facts);
             kept.keySet().removeIf(name -> named(name) != null);
             calls.add(kept);
         }
-        return new Answer(calls);
+        return new RunOutcome(calls);
     }
 }

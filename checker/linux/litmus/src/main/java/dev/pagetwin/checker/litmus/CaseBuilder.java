@@ -103,7 +103,7 @@ final class CaseBuilder {
         int pages = calls.stream().mapToInt(Call::pagesNeeded).max().orElse(1);
         if (!anyLineIndexes.isEmpty()) {
             // A call that is chosen for "any" may move pages, and needs free addresses to move them to.
-            pages = AnyCalls.withRoomToMove(pages, setup);
+            pages = AnyCalls.pagesWithRoomToMove(pages, setup);
         }
         if (indexOfSweptCall(Arg.DELAY) != Program.NO_CALL) {
             // On a kernel, delay=* needs one more page, which is used to drain the per-CPU LRU batches.
@@ -153,18 +153,18 @@ final class CaseBuilder {
     /** Checks that a call's arguments fit each other and the state. Each text completes the message "expected ...". */
     private void checkArguments(Call call, int index, Memory memory) {
         LitmusWord line = lineOf(index);
-        line.expect(call.type() != CallType.SETUP, "a call such as mmap");
-        line.expect(memory.alive(call.mm()), "a process that exists; fork child=B creates B");
-        line.expect(call.get(Arg.SHRINK) < call.len(), "shrink= below len=");
-        line.expect(
+        line.rejectUnless(call.type() != CallType.SETUP, "a call such as mmap");
+        line.rejectUnless(memory.alive(call.mm()), "a process that exists; fork child=B creates B");
+        line.rejectUnless(call.get(Arg.SHRINK) < call.len(), "shrink= below len=");
+        line.rejectUnless(
                 !call.has(Arg.MOVE) || !call.is(Arg.VIA, "migrate_pages"),
                 "via=move_pages or via=mbind, since migrate_pages() takes no flags");
-        line.expect(call.pagesNeeded() <= memory.pages(), "pages within the setup's pages=" + memory.pages());
-        line.expect(
+        line.rejectUnless(call.pagesNeeded() <= memory.pages(), "pages within the setup's pages=" + memory.pages());
+        line.rejectUnless(
                 call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES,
                 "granules below " + Content.GRANULES);
-        line.expect(!call.has(Arg.DELAY) || call.has(Arg.RACE) || call.has(Arg.KILL), "race= or kill=yes with a delay");
-        line.expect(
+        line.rejectUnless(!call.has(Arg.DELAY) || call.has(Arg.RACE) || call.has(Arg.KILL), "race= or kill=yes with a delay");
+        line.rejectUnless(
                 index + call.get(Arg.RACE) < callLines.size(),
                 Phrases.count(call.get(Arg.RACE), "more call") + " for the second thread");
     }
@@ -182,14 +182,14 @@ final class CaseBuilder {
                 if (step.race() && call.type() == CallType.OBSERVE) {
                     throw line.mistake("observe must come before or after the race");
                 }
-                line.expect(!call.has(Arg.RESUME) || inSecondThread, "resume= on a call of the second thread");
-                line.expect(
+                line.rejectUnless(!call.has(Arg.RESUME) || inSecondThread, "resume= on a call of the second thread");
+                line.rejectUnless(
                         !call.has(Arg.RESUME_FLUSH)
                                 || (inSecondThread && program.setup().has(Arg.CPUS)),
                         "resume-flush= on a call of the second thread, after setup cpus=2");
             }
             // Check the program up to the end of this step.
-            boolean cannotRace = step.race() && Variant.runnable(program.first(end)) == null;
+            boolean cannotRace = step.race() && Variant.runnableFormOrNull(program.first(end)) == null;
             if (cannotRace) {
                 throw lineOf(first)
                         .unexpected("calls that can race: those of the second thread are in one process that exists,"

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Counts the runs of one case of a litmus test on one kernel or design, by their outcome ({@link Answer}). It also
+ * Counts the runs of one case of a litmus test on one kernel or design, by their outcome ({@link RunOutcome}). It also
  * counts the runs that have failed a check, and so have no outcome.
  */
 public final class CaseRuns {
@@ -28,39 +28,39 @@ public final class CaseRuns {
 
         /** The value of {@code delay=*} in the first run. */
         public int delay() {
-            return program.calls().get(variant.preempted()).get(Arg.DELAY);
+            return program.calls().get(variant.sweptDelayCall()).get(Arg.DELAY);
         }
     }
 
-    private final Map<Answer, Tally> tallies = new LinkedHashMap<>();
+    private final Map<RunOutcome, Tally> tallies = new LinkedHashMap<>();
 
     private long failedRuns;
     private String failureReason = "";
     private boolean incomplete;
 
     /** Adds {@code count} runs that have one outcome. {@code program} is the program of the first run. */
-    public void add(Variant variant, Program program, Answer outcome, long count) {
+    public void add(Variant variant, Program program, RunOutcome outcome, long count) {
 
         add(outcome, new Tally(variant, program, count, /* release= */ ""));
     }
 
-    public void add(Answer outcome, Tally runs) {
+    public void add(RunOutcome outcome, Tally runs) {
         tallies.merge(outcome, runs, Tally::plus);
     }
 
     /**
      * The only release on which the model has an outcome. Empty if all releases have the outcome, or if no run had it.
      */
-    String releaseOf(Answer outcome) {
+    String onlyReleaseWith(RunOutcome outcome) {
         Tally tally = tallies.get(outcome);
         return tally == null ? "" : tally.release;
     }
 
     /** The outcomes that a release can have. */
-    List<Answer> outcomesOn(String release) {
+    List<RunOutcome> outcomesOn(String release) {
         return outcomes().stream()
                 .filter(outcome ->
-                        releaseOf(outcome).isEmpty() || releaseOf(outcome).equals(release))
+                        onlyReleaseWith(outcome).isEmpty() || onlyReleaseWith(outcome).equals(release))
                 .toList();
     }
 
@@ -74,7 +74,7 @@ public final class CaseRuns {
         failedRuns += count;
     }
 
-    String failure() {
+    String failureReason() {
         return failureReason;
     }
 
@@ -103,32 +103,32 @@ public final class CaseRuns {
         return incomplete;
     }
 
-    public Map<Answer, Tally> tallies() {
+    public Map<RunOutcome, Tally> tallies() {
         return tallies;
     }
 
     /** The outcomes, in the order in which they first showed. */
-    public List<Answer> outcomes() {
+    public List<RunOutcome> outcomes() {
         return List.copyOf(tallies.keySet());
     }
 
     /** The distinct outcomes without their measures, which are costs and counters ({@link CallMeasure}). */
-    public List<Answer> behaviours() {
+    public List<RunOutcome> outcomesWithoutMeasures() {
         return tallies.keySet().stream().map(CallMeasure::removeFrom).distinct().toList();
     }
 
     /** Whether a run had this outcome, apart from its measures. */
-    public boolean has(Answer outcome) {
-        return tallies.containsKey(outcome) || behaviours().contains(CallMeasure.removeFrom(outcome));
+    public boolean hasIgnoringMeasures(RunOutcome outcome) {
+        return tallies.containsKey(outcome) || outcomesWithoutMeasures().contains(CallMeasure.removeFrom(outcome));
     }
 
-    public long count(Answer outcome) {
+    public long count(RunOutcome outcome) {
         Tally tally = tallies.get(outcome);
         return tally == null ? 0 : tally.count;
     }
 
     /** How many runs have failed a check. */
-    public long failed() {
+    public long failedRuns() {
         return failedRuns;
     }
 }

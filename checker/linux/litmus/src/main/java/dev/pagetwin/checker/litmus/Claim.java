@@ -22,10 +22,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param line the claim's line in the file, from 1
  * @param text the line as it was written
- * @param limits for each variable that the claim names, the values to which the claim applies
+ * @param selectedValues for each variable that the claim names, the values to which the claim applies
  * @param terms an outcome matches the claim if it matches all of the terms
  */
-public record Claim(int line, String text, Kind kind, Map<String, List<String>> limits, List<Term> terms) {
+public record Claim(int line, String text, Kind kind, Map<String, List<String>> selectedValues, List<Term> terms) {
     /** What must be true of the outcomes of each case. */
     public enum Kind {
         /** No outcome matches, on any page. */
@@ -91,27 +91,27 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
      * One comparison of a fact, such as {@code 5:tag=1,2}. The term holds if the comparison is true for at least one of
      * the values. A {@code negated} term holds if it is true for none of them.
      *
-     * @param values the values to compare with. They may depend on variables, so they are keyed by each case's
+     * @param valuesByVariables the values to compare with. They may depend on variables, so they are keyed by each case's
      *     assignment of the variables
-     * @param other a fact to compare with in place of the values, as in {@code 5:tag=3:tag}; or null
+     * @param comparedFact a fact to compare with in place of the values, as in {@code 5:tag=3:tag}; or null
      */
     public record Term(
             Fact fact,
             boolean negated,
             Relation relation,
-            Map<Map<String, String>, List<String>> values,
-            @Nullable Fact other) {
+            Map<Map<String, String>, List<String>> valuesByVariables,
+            @Nullable Fact comparedFact) {
         private List<Fact> facts() {
-            Fact compared = other;
+            Fact compared = comparedFact;
             return compared == null ? List.of(fact) : List.of(fact, compared);
         }
 
         List<String> valuesFor(Litmus.Case testCase) {
-            return values.getOrDefault(testCase.values(), List.of());
+            return valuesByVariables.getOrDefault(testCase.valueByVariable(), List.of());
         }
 
-        private boolean matches(Litmus.Case testCase, Answer outcome, int page) {
-            Fact compared = other;
+        private boolean matches(Litmus.Case testCase, RunOutcome outcome, int page) {
+            Fact compared = comparedFact;
             String actual = fact.valueIn(outcome, page);
             List<String> wanted = compared == null ? valuesFor(testCase) : List.of(compared.valueIn(outcome, page));
             boolean matchesAValue = wanted.stream().anyMatch(value -> relation.holds(actual, value));
@@ -125,7 +125,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
     }
 
     /** Whether no fact of the claim is unknown in these outcomes. */
-    boolean isKnownIn(Collection<Answer> outcomes) {
+    boolean isKnownIn(Collection<RunOutcome> outcomes) {
         return facts().stream().noneMatch(fact -> fact.isUnknownIn(outcomes));
     }
 
@@ -133,14 +133,14 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
      * Whether the claim applies to a case: the case has the selected values, and makes each call that the claim names.
      * A case may lack a call, because a call that was chosen for an {@code any} line has made it impossible.
      */
-    public boolean covers(Litmus.Case testCase) {
-        return testCase.isWithin(limits)
-                && facts().stream().allMatch(fact -> testCase.choice().placeOf(fact.call()) != Program.NO_CALL);
+    public boolean appliesTo(Litmus.Case testCase) {
+        return testCase.hasValuesAmong(selectedValues)
+                && facts().stream().allMatch(fact -> testCase.anyChoice().indexInProgram(fact.call()) != Program.NO_CALL);
     }
 
     /** Whether the claim holds for a case that has these outcomes. */
-    public boolean holds(Litmus.Case testCase, Collection<Answer> outcomes) {
-        Predicate<Answer> matches = outcome -> matches(testCase, outcome);
+    public boolean holdsFor(Litmus.Case testCase, Collection<RunOutcome> outcomes) {
+        Predicate<RunOutcome> matches = outcome -> matches(testCase, outcome);
         return switch (kind) {
             case FORBID -> outcomes.stream().noneMatch(matches);
             case REQUIRE, ASSUME -> outcomes.stream().allMatch(matches);
@@ -149,7 +149,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
     }
 
     /** Whether an outcome matches all terms. The terms are grouped by call, since each call has its own pages. */
-    private boolean matches(Litmus.Case testCase, Answer outcome) {
+    private boolean matches(Litmus.Case testCase, RunOutcome outcome) {
         Map<Integer, List<Term>> byCall = terms.stream().collect(Collectors.groupingBy(term -> term.fact.call()));
         return byCall.values().stream().allMatch(callTerms -> matchOnSamePage(callTerms, testCase, outcome));
     }
@@ -158,7 +158,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
      * Whether the terms about one call all match on the same page. For {@code require} and {@code assume} that must be
      * true of every page. For the other kinds, one page is enough.
      */
-    private boolean matchOnSamePage(List<Term> callTerms, Litmus.Case testCase, Answer outcome) {
+    private boolean matchOnSamePage(List<Term> callTerms, Litmus.Case testCase, RunOutcome outcome) {
         // A fact has one value for each page, or a single value if all are equal. So take the longest list.
         int pages = 0;
         for (Term term : callTerms) {

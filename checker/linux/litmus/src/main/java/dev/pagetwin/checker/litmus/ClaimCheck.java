@@ -96,13 +96,13 @@ public final class ClaimCheck {
         if (!tested.isModel()) {
             return cannotBeJudged(Cause.FACT_UNKNOWN, "cannot be judged: the kernel reports no " + fact.name());
         }
-        List<String> limits = tested.limitsHiding(fact.name(), cases);
+        List<String> limits = tested.modelLimitsHiding(fact.name(), cases);
         if (!limits.isEmpty()) {
             return cannotBeJudged(
                     Cause.FACT_UNKNOWN,
                     "cannot be judged: a limit of the model makes " + fact.name() + " unknown. " + limits.get(0));
         }
-        if (tested.lacks(test, fact.name())) {
+        if (tested.neverKnows(test, fact.name())) {
             return cannotBeJudged(Cause.FACT_LACKING, "cannot be judged: the model lacks the fact " + fact.name() + " here");
         }
         String values = test.describe(cases);
@@ -127,7 +127,7 @@ public final class ClaimCheck {
 
     /** Whether the claim is an {@code exists}, and a case with the same values of the variables could not run. */
     private boolean mayHaveSkippedWitness(Litmus.Case testCase) {
-        return claim.kind() == Claim.Kind.EXISTS && test.partial().contains(testCase.values());
+        return claim.kind() == Claim.Kind.EXISTS && test.partlyRunnableFamilies().contains(testCase.valueByVariable());
     }
 
     /**
@@ -139,8 +139,8 @@ public final class ClaimCheck {
         for (Litmus.Case testCase : broken) {
             // Keep a release only if the claim is known to hold for this case on that release.
             releasesThatHold.removeIf(release -> {
-                List<Answer> outcomes = tested.runsOf(testCase).outcomesOn(release);
-                return outcomes.isEmpty() || !claim.isKnownIn(outcomes) || !claim.holds(testCase, outcomes);
+                List<RunOutcome> outcomes = tested.runsOf(testCase).outcomesOn(release);
+                return outcomes.isEmpty() || !claim.isKnownIn(outcomes) || !claim.holdsFor(testCase, outcomes);
             });
         }
         if (releasesThatHold.isEmpty()) {
@@ -169,10 +169,10 @@ public final class ClaimCheck {
      */
     private UnmetClaim brokenIn(List<Litmus.Case> cases, String remark) {
         Litmus.Case first = cases.get(0);
-        for (Map.Entry<Answer, CaseRuns.Tally> runs :
+        for (Map.Entry<RunOutcome, CaseRuns.Tally> runs :
                 tested.runsOf(first).tallies().entrySet()) {
-            List<Answer> outcome = List.of(runs.getKey());
-            if (claim.kind() != Claim.Kind.ASSUME && claim.isKnownIn(outcome) && !claim.holds(first, outcome)) {
+            List<RunOutcome> outcome = List.of(runs.getKey());
+            if (claim.kind() != Claim.Kind.ASSUME && claim.isKnownIn(outcome) && !claim.holdsFor(first, outcome)) {
                 return doesNotHold(Cause.BROKEN, cases, remark, breakingRun(first, runs.getValue()));
             }
         }
@@ -184,11 +184,11 @@ public final class ClaimCheck {
         int lastNamedCall = 0;
         for (Fact fact : claim.facts()) {
             // The calls that replace an "any" line shift the later calls, and a run may add or move calls once more.
-            int indexInCase = testCase.choice().placeOf(fact.call());
-            int numberInRun = run.variant().numbers().get(indexInCase);
+            int indexInCase = testCase.anyChoice().indexInProgram(fact.call());
+            int numberInRun = run.variant().callNumbers().get(indexInCase);
             lastNamedCall = Math.max(lastNamedCall, numberInRun);
         }
-        int preemptedCall = run.variant().preempted();
+        int preemptedCall = run.variant().sweptDelayCall();
         int callsBeforeSnapshot = preemptedCall == Program.NO_CALL ? 0 : preemptedCall;
         return new BreakingRun(run.program(), lastNamedCall, callsBeforeSnapshot);
     }

@@ -46,7 +46,7 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
     }
 
     List<Litmus.Case> applicableCases() {
-        return test.cases().stream().filter(claim::covers).toList();
+        return test.cases().stream().filter(claim::appliesTo).toList();
     }
 
     /**
@@ -55,31 +55,31 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
      * that meets it is enough.
      */
     boolean needsOneWitness() {
-        return claim.kind() == Claim.Kind.EXISTS || (claim.kind() == Claim.Kind.ASSUME && test.hasAny());
+        return claim.kind() == Claim.Kind.EXISTS || (claim.kind() == Claim.Kind.ASSUME && test.hasAnyLine());
     }
 
     /** Whether the case meets the test's assumptions, and the claim holds in its known outcomes. */
     private boolean isWitness(Litmus.Case testCase) {
-        List<Answer> known = knownOutcomes(testCase);
+        List<RunOutcome> known = knownOutcomes(testCase);
         return !known.isEmpty()
-                && claim.holds(testCase, known)
+                && claim.holdsFor(testCase, known)
                 && meetsAssumptions(testCase, column.runsOf(testCase).outcomes());
     }
 
     /** The outcomes of a case in which all facts of the claim are known. */
-    private List<Answer> knownOutcomes(Litmus.Case testCase) {
+    private List<RunOutcome> knownOutcomes(Litmus.Case testCase) {
         return column.runsOf(testCase).outcomes().stream()
                 .filter(outcome -> claim.isKnownIn(List.of(outcome)))
                 .toList();
     }
 
     /** Whether the outcomes of a case satisfy each {@code assume} line that applies to its values. */
-    private boolean meetsAssumptions(Litmus.Case testCase, List<Answer> outcomes) {
+    private boolean meetsAssumptions(Litmus.Case testCase, List<RunOutcome> outcomes) {
         return test.claims().stream()
-                .filter(other -> other.kind() == Claim.Kind.ASSUME && testCase.isWithin(other.limits()))
-                .allMatch(assumption -> assumption.covers(testCase)
+                .filter(other -> other.kind() == Claim.Kind.ASSUME && testCase.hasValuesAmong(other.selectedValues()))
+                .allMatch(assumption -> assumption.appliesTo(testCase)
                         && assumption.isKnownIn(outcomes)
-                        && assumption.holds(testCase, outcomes));
+                        && assumption.holdsFor(testCase, outcomes));
     }
 
     /** Whether all runs of a family are complete, and know all facts of the claim. */
@@ -91,8 +91,8 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
 
     /** Whether a case breaks the claim. A case that misses the test's assumptions can only break an assumption. */
     private boolean breaks(Litmus.Case testCase) {
-        List<Answer> outcomes = column.runsOf(testCase).outcomes();
-        if (claim.holds(testCase, knownOutcomes(testCase))) {
+        List<RunOutcome> outcomes = column.runsOf(testCase).outcomes();
+        if (claim.holdsFor(testCase, knownOutcomes(testCase))) {
             return false;
         }
         return claim.kind() == Claim.Kind.ASSUME || meetsAssumptions(testCase, outcomes);
@@ -100,8 +100,8 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
 
     /** Whether all runs of a case are complete, know the claim's facts, and satisfy the claim. */
     boolean isShownToHold(Litmus.Case testCase) {
-        List<Answer> outcomes = column.runsOf(testCase).outcomes();
-        return column.isComplete(testCase) && claim.isKnownIn(outcomes) && claim.holds(testCase, outcomes);
+        List<RunOutcome> outcomes = column.runsOf(testCase).outcomes();
+        return column.isComplete(testCase) && claim.isKnownIn(outcomes) && claim.holdsFor(testCase, outcomes);
     }
 
     /**
@@ -124,7 +124,7 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
     /** Names the case, and its matching run that has the shortest description. */
     private String describeWitness(Litmus.Case witness) {
         String run = knownOutcomes(witness).stream()
-                .filter(outcome -> claim.holds(witness, List.of(outcome)))
+                .filter(outcome -> claim.holdsFor(witness, List.of(outcome)))
                 .map(outcome -> column.describeRun(witness, outcome))
                 .min(Comparator.comparingInt(ClaimOnColumn::countWords))
                 .orElseThrow();

@@ -52,10 +52,10 @@ record ClaimParser(
             }
         }
         // A claim needs at least one term. The error is reported at the end of the line.
-        LitmusWord.at(words, words.size()).expect(!termWords.isEmpty(), "CALL:FACT such as 5:tag=1");
+        LitmusWord.wordOrEndOfLine(words, words.size()).rejectUnless(!termWords.isEmpty(), "CALL:FACT such as 5:tag=1");
 
         List<Litmus.Case> selectedCases =
-                cases.stream().filter(testCase -> testCase.isWithin(selectedValues)).toList();
+                cases.stream().filter(testCase -> testCase.hasValuesAmong(selectedValues)).toList();
         List<Claim.Term> terms =
                 termWords.stream().map(word -> parseTerm(word, selectedCases)).toList();
         LitmusWord line = LitmusWord.join(words);
@@ -71,11 +71,11 @@ record ClaimParser(
             throw word.unexpected("CALL:FACT such as 5:tag=1, or VARIABLE=VALUES");
         }
         List<String> chosen = new ArrayList<>();
-        for (String value : word.parse(() -> Ranges.expand(sizes.withNumericRanges(sides[1])))) {
+        for (String value : word.withErrorsHere(() -> Ranges.expand(sizes.withNumericRanges(sides[1])))) {
             // After "for n in 1..cont", the declared values are plain numbers. So to match "n=cont", cont has
             // to be converted to a number too.
-            String spelling = declared.contains(value) ? value : word.parse(() -> sizes.pages(value));
-            word.expect(declared.contains(spelling), "values among " + Ranges.text(declared));
+            String spelling = declared.contains(value) ? value : word.withErrorsHere(() -> sizes.evaluateAsPages(value));
+            word.rejectUnless(declared.contains(spelling), "values among " + Ranges.text(declared));
             chosen.add(spelling);
         }
         selectedValues.put(variable, chosen);
@@ -84,7 +84,7 @@ record ClaimParser(
     /** Parses a word of a {@code show} line, such as {@code 5:order,cont}. Throws {@link BadInput} at a mistake. */
     List<Fact> parseShow(LitmusWord word) {
         String[] sides = word.text().split(":", 2);
-        word.expect(sides.length == 2, "CALL:FACT such as 5:faults or 5:order,cont");
+        word.rejectUnless(sides.length == 2, "CALL:FACT such as 5:faults or 5:order,cont");
         return Stream.of(sides[1].split(",", -1))
                 .map(name -> parseFact(word, sides[0], name, cases))
                 .toList();
@@ -93,15 +93,15 @@ record ClaimParser(
     /** Parses a term. Its values may contain variables, so they are computed for each selected case. */
     private Claim.Term parseTerm(LitmusWord word, List<Litmus.Case> selectedCases) {
         Matcher parts = TERM.matcher(word.text());
-        word.expect(parts.matches(), "CALL:FACT such as 5:tag=1, 5:!cont or 5:faults<=2");
+        word.rejectUnless(parts.matches(), "CALL:FACT such as 5:tag=1, 5:!cont or 5:faults<=2");
         Fact fact = parseFact(word, String.valueOf(parts.group("call")), String.valueOf(parts.group("fact")), selectedCases);
         boolean negated = parts.group("not") != null;
         Claim.Relation relation = Claim.Relation.of(Objects.requireNonNullElse(parts.group("relation"), "="));
-        word.expect(
+        word.rejectUnless(
                 relation == Claim.Relation.EQUAL || fact.type().isNumeric(),
                 "=, since " + fact.name() + " is no number");
         // A bare fact, such as 5:cont, means 5:cont=yes.
-        String operand = Objects.requireNonNullElse(parts.group("values"), Answer.YES);
+        String operand = Objects.requireNonNullElse(parts.group("values"), RunOutcome.YES);
         boolean isOperandAFact = operand.contains(":"); // as in 5:tag=3:tag
         if (isOperandAFact) {
             return new Claim.Term(
@@ -114,14 +114,14 @@ record ClaimParser(
         for (Litmus.Case testCase : selectedCases) {
             String text = withVariablesReplaced(word, operand, testCase);
             List<String> values = valuesByText.computeIfAbsent(text, absent -> parseValues(word, fact, relation, text));
-            byCase.put(testCase.values(), values);
+            byCase.put(testCase.valueByVariable(), values);
         }
         return new Claim.Term(fact, negated, relation, byCase, /* comparedFact= */ null);
     }
 
     private static String withVariablesReplaced(LitmusWord word, String operand, Litmus.Case testCase) {
         return CallLineParser.VARIABLE.matcher(operand).replaceAll(found -> {
-            String value = testCase.values().get(found.group().substring(1));
+            String value = testCase.valueByVariable().get(found.group().substring(1));
             if (value == null) {
                 throw word.unexpected("a variable of a for line");
             }
@@ -132,13 +132,13 @@ record ClaimParser(
     /** Parses the right side of a term, such as {@code 1,3..5} or {@code cont}, and checks that it suits the fact. */
     private List<String> parseValues(LitmusWord word, Fact fact, Claim.Relation relation, String operand) {
         // Turn sizes such as cont into numbers (an order or a count of pages), and then expand the ranges.
-        List<String> values = word.parse(() ->
-                Ranges.expand(Sizes.mapValues(operand, fact.type() == Fact.Type.ORDER ? sizes::order : sizes::pages)));
+        List<String> values = word.withErrorsHere(() ->
+                Ranges.expand(Sizes.mapValues(operand, fact.type() == Fact.Type.ORDER ? sizes::evaluateAsOrder : sizes::evaluateAsPages)));
         if (relation == Claim.Relation.EQUAL) {
-            word.expect(
+            word.rejectUnless(
                     fact.type().allows(values), fact.name() + "=" + fact.type().expected());
         } else {
-            word.expect(values.size() == 1 && Fact.isNumber(values.get(0)), "one number or CALL:FACT to compare with");
+            word.rejectUnless(values.size() == 1 && Fact.isNumber(values.get(0)), "one number or CALL:FACT to compare with");
         }
         return values;
     }
@@ -147,13 +147,13 @@ record ClaimParser(
     private Fact parseComparedFact(LitmusWord word, Fact left, String text, List<Litmus.Case> selectedCases) {
         String[] sides = text.split(":", 2);
         Fact right = parseFact(word, sides[0], sides[1], selectedCases);
-        word.expect(left.type() == right.type(), "two facts of one kind");
+        word.rejectUnless(left.type() == right.type(), "two facts of one kind");
         // A fact that is neither a measure nor a result has one value for each page, so the two calls must be alike.
         boolean perPage = left.type() != Fact.Type.MEASURE && left.type() != Fact.Type.RESULT;
         for (Litmus.Case testCase : selectedCases) {
             Call first = testCase.program().calls().get(left.call());
             Call second = testCase.program().calls().get(right.call());
-            word.expect(
+            word.rejectUnless(
                     !perPage || (first.type() == second.type() && first.len() == second.len()),
                     "two calls of one type and length");
         }
@@ -163,8 +163,8 @@ record ClaimParser(
     /** Finds the call with this label, and checks that it shows the named fact in each of the cases. */
     private Fact parseFact(LitmusWord word, String label, String name, List<Litmus.Case> selectedCases) {
         int call = labels.indexOf(label);
-        word.expect(call >= 0, "one of the calls " + Ranges.text(labels));
-        word.expect(!anyLines.contains(call), "a call other than any, such as an observe after it");
+        word.rejectUnless(call >= 0, "one of the calls " + Ranges.text(labels));
+        word.rejectUnless(!anyLines.contains(call), "a call other than any, such as an observe after it");
         Fact fact = new Fact(call, name);
         selectedCases.forEach(testCase -> checkShown(word, fact, testCase.program()));
         return fact;
@@ -174,22 +174,22 @@ record ClaimParser(
     private static void checkShown(LitmusWord word, Fact fact, Program program) {
         Call call = program.calls().get(fact.call());
         // The facts that this call reports. A call that gets SIGKILL reports none.
-        List<String> shown = Answer.names(call);
-        word.expect(!shown.isEmpty(), "a call that is not killed");
+        List<String> shown = RunOutcome.factNamesShownBy(call);
+        word.rejectUnless(!shown.isEmpty(), "a call that is not killed");
         CallMeasure measure = CallMeasure.named(fact.name());
         if (measure != null) {
-            measure.check(word, program, fact.call());
+            measure.requireMeasurable(word, program, fact.call());
             return;
         }
-        word.expect(
+        word.rejectUnless(
                 shown.contains(fact.name()),
                 "a fact of " + call.type().text() + ": " + String.join(", ", shown) + "; or a measure: "
                         + CallMeasure.NAMES);
         // Some calls are retried after an injected allocation failure, and then have no single result to check.
-        if (fact.type() == Fact.Type.RESULT && Variant.repeats(program, call)) {
+        if (fact.type() == Fact.Type.RESULT && Variant.isRetriedAfterInjectedFailure(program, call)) {
             // If unchecked=yes would prevent the repetition, say so in the message.
             String onKernels =
-                    Variant.repeats(program.unchecked(), call) ? "" : " (on a kernel, not with setup unchecked=yes)";
+                    Variant.isRetriedAfterInjectedFailure(program.unchecked(), call) ? "" : " (on a kernel, not with setup unchecked=yes)";
             throw word.unexpected("a fact of a later call: " + call.type().text()
                     + " is repeated if fail-nth has failed it" + onKernels);
         }

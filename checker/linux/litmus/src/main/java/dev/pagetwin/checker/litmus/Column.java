@@ -12,7 +12,7 @@ public interface Column {
     boolean isComplete(Litmus.Case testCase);
 
     /** What sets a run with an outcome apart from the other runs of its case. Empty if the case has only one. */
-    String describeRun(Litmus.Case testCase, Answer outcome);
+    String describeRun(Litmus.Case testCase, RunOutcome outcome);
 
     /** Whether the outcomes are those that the model allows, and not those that a kernel has shown. */
     default boolean isModel() {
@@ -29,16 +29,16 @@ public interface Column {
      * Explains why the model does not know a fact in some cases: one sentence for each known difference from Linux that
      * their runs have met.
      */
-    default List<String> limitsHiding(String fact, List<Litmus.Case> cases) {
+    default List<String> modelLimitsHiding(String fact, List<Litmus.Case> cases) {
         return List.of();
     }
 
     /** Whether a fact is never known: no outcome has a value for it in any call for which the test asks for it. */
-    default boolean lacks(Litmus test, String name) {
+    default boolean neverKnows(Litmus test, String name) {
         for (Litmus.Case testCase : test.cases()) {
-            for (Fact fact : testCase.writtenFacts()) {
+            for (Fact fact : testCase.factsNamedInFile()) {
                 if (fact.name().equals(name)
-                        && !runsOf(testCase).outcomes().stream().allMatch(fact::isUnreadIn)) {
+                        && !runsOf(testCase).outcomes().stream().allMatch(fact::isWhollyUnknownIn)) {
                     return false;
                 }
             }
@@ -52,7 +52,7 @@ public interface Column {
     }
 
     /** Whether a run has passed the checks of TLB maintenance only thanks to this exemption. */
-    default boolean needs(Exemption exemption) {
+    default boolean needsExemption(Exemption exemption) {
         return false;
     }
 }

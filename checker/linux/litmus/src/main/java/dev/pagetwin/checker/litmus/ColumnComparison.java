@@ -26,16 +26,16 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
         }
         Set<Fact> hidden = new LinkedHashSet<>();
         for (Litmus.Case testCase : test.cases()) {
-            List<Answer> outcomes = new ArrayList<>();
+            List<RunOutcome> outcomes = new ArrayList<>();
             columns.forEach(column -> outcomes.addAll(column.runsOf(testCase).outcomes()));
-            for (Fact fact : Fact.of(outcomes)) {
+            for (Fact fact : Fact.allIn(outcomes)) {
                 boolean isMissingSomewhere = !outcomes.stream().allMatch(fact::isIn);
                 if (isMissingSomewhere || (fact.isUnknownIn(outcomes) && fact.variesAmong(outcomes))) {
                     hidden.add(fact);
                 }
             }
         }
-        test.cases().forEach(testCase -> testCase.writtenFacts().forEach(hidden::remove));
+        test.cases().forEach(testCase -> testCase.factsNamedInFile().forEach(hidden::remove));
         hidden.removeAll(alwaysShown);
         return new ColumnComparison(columns, hidden);
     }
@@ -56,7 +56,7 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
     boolean isAnsweredByAll(Litmus.Case testCase) {
         for (Column column : columns) {
             CaseRuns runs = column.runsOf(testCase);
-            boolean designFailed = column.isModel() && runs.failed() > 0;
+            boolean designFailed = column.isModel() && runs.failedRuns() > 0;
             if (designFailed) {
                 continue;
             }
@@ -77,14 +77,14 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
             }
         }
         // The outcomes agree. The columns still differ if they have not all failed, or passed, in the same way.
-        return columns.stream().map(column -> column.runsOf(testCase).failure()).distinct().count() > 1;
+        return columns.stream().map(column -> column.runsOf(testCase).failureReason()).distinct().count() > 1;
     }
 
     /** Whether {@code column} has an outcome of a case that {@code other} does not have. */
     private boolean hasOutcomeMissingFrom(Litmus.Case testCase, Column column, Column other) {
-        for (Answer outcome : comparableOutcomes(testCase, column, other)) {
+        for (RunOutcome outcome : comparableOutcomes(testCase, column, other)) {
             // With a design in the table, an unknown fact matches any value. Kernels alone must match exactly.
-            Predicate<Answer> same = hasDesign(columns) ? outcome.without(hidden)::agreesWith : outcome::equals;
+            Predicate<RunOutcome> same = hasDesign(columns) ? outcome.without(hidden)::agreesWhereKnown : outcome::equals;
             if (comparableOutcomes(testCase, other, column).stream().noneMatch(same)) {
                 return true;
             }
@@ -96,7 +96,7 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
      * The outcomes of {@code column} that are compared with {@code other}. The model can imitate several Linux
      * releases. If {@code other} is a kernel of one of these releases, only the outcomes for that release count.
      */
-    private static List<Answer> comparableOutcomes(Litmus.Case testCase, Column column, Column other) {
+    private static List<RunOutcome> comparableOutcomes(Litmus.Case testCase, Column column, Column other) {
         String release = other.releases().get(0);
         CaseRuns runs = column.runsOf(testCase);
         boolean followsKernelsRelease = !other.isModel() && column.releases().contains(release);
@@ -108,17 +108,17 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
      * {@code tag=1 young=yes}, and the model shows {@code tag=1 young=unknown}. The model's row then has a count of 0
      * in the kernel's column, although the two do not really differ.
      */
-    boolean differsOnlyByUnknownFacts(Litmus.Case testCase, Answer shown) {
+    boolean differsOnlyByUnknownFacts(Litmus.Case testCase, RunOutcome shown) {
         if (!hasDesign(columns)) {
             return false;
         }
-        boolean hasUnknownNamedFact = testCase.writtenFacts().stream().anyMatch(fact -> fact.isUnknownIn(List.of(shown)));
+        boolean hasUnknownNamedFact = testCase.factsNamedInFile().stream().anyMatch(fact -> fact.isUnknownIn(List.of(shown)));
         if (!hasUnknownNamedFact) {
             return false;
         }
         for (Column column : columns) {
-            List<Answer> outcomes = column.runsOf(testCase).without(hidden).outcomes();
-            if (!outcomes.contains(shown) && outcomes.stream().anyMatch(shown::agreesWith)) {
+            List<RunOutcome> outcomes = column.runsOf(testCase).without(hidden).outcomes();
+            if (!outcomes.contains(shown) && outcomes.stream().anyMatch(shown::agreesWhereKnown)) {
                 return true;
             }
         }

@@ -55,7 +55,7 @@ public final class JointTable {
      * @param allowed given a case and a Linux release, returns every outcome that the reference design allows. The list
      *     is empty if these outcomes are not known
      */
-    public void markGaps(int pageSize, BiFunction<Litmus.Case, String, List<Answer>> allowed) {
+    public void markGaps(int pageSize, BiFunction<Litmus.Case, String, List<RunOutcome>> allowed) {
         for (HeadedColumn column : columns) {
             if (column.table.test().pageSize() == pageSize) {
                 gaps.addGapsOf(column.table, allowed);
@@ -147,7 +147,7 @@ public final class JointTable {
         return new OutcomeText(test, columns.stream().map(HeadedColumn::heading).toList(), shownRuns, rows);
     }
 
-    private RowRemark remarkFor(Litmus.Case testCase, Answer shown, ColumnComparison comparison) {
+    private RowRemark remarkFor(Litmus.Case testCase, RunOutcome shown, ColumnComparison comparison) {
         if (gaps.isGap(testCase, shown, comparison.hidden())) {
             return RowRemark.GAP;
         }

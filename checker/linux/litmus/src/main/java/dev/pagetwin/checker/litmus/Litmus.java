@@ -45,10 +45,10 @@ import java.util.stream.Collectors;
  * @param pageSize in bytes. It decides how many pages a test means by {@code cont} (a contpte block) and {@code pmd}
  * @param question the comment at its top, or empty
  * @param labels the name of each call, by default its number
- * @param calls the text of each call, with its variables
+ * @param callTexts the text of each call, with its variables
  * @param cases one for each combination of the variables' values, and each choice of {@code any}
  * @param claims the lines {@code require}, {@code forbid}, {@code exists} and {@code assume}
- * @param partial the families of which only some cases can run. A family is identified by the values of its variables
+ * @param partlyRunnableFamilies the families of which only some cases can run. A family is identified by the values of its variables
  */
 public record Litmus(
         String name,
@@ -56,10 +56,10 @@ public record Litmus(
         int pageSize,
         String question,
         List<String> labels,
-        List<String> calls,
+        List<String> callTexts,
         List<Case> cases,
         List<Claim> claims,
-        Set<Map<String, String>> partial) {
+        Set<Map<String, String>> partlyRunnableFamilies) {
     public static final String EXTENSION = ".litmus";
 
     /** The most cases that a test may have. */
@@ -71,21 +71,21 @@ public record Litmus(
     /**
      * One concrete program of a test.
      *
-     * @param values the value of each variable, in the order of the file
-     * @param injected the index of the call with {@code fail-nth=*}, whose allocations are failed in turn; or
+     * @param valueByVariable the value of each variable, in the order of the file
+     * @param sweptFailureCall the index of the call with {@code fail-nth=*}, whose allocations are failed in turn; or
      *     {@link Program#NO_CALL}
-     * @param preempted the index of the call with {@code delay=*}, which is preempted at each point in turn; or
+     * @param sweptDelayCall the index of the call with {@code delay=*}, which is preempted at each point in turn; or
      *     {@link Program#NO_CALL}
      * @param facts the facts that the test asks to see, such as a call's result or the tag that it reads
-     * @param choice the calls that stand for the {@code any} lines
+     * @param anyChoice the calls that stand for the {@code any} lines
      */
     public record Case(
-            Map<String, String> values,
+            Map<String, String> valueByVariable,
             Program program,
-            int injected,
-            int preempted,
+            int sweptFailureCall,
+            int sweptDelayCall,
             NamedFacts facts,
-            AnyChoice choice) {
+            AnyChoice anyChoice) {
         /** A case of a test without {@code any}. */
         public Case(Map<String, String> values, Program program, int injected, int preempted, NamedFacts facts) {
             this(values, program, injected, preempted, facts, AnyChoice.NONE);
@@ -96,39 +96,39 @@ public record Litmus(
          * pages back. A case of another test has no such calls, and is returned whole.
          */
         public Program withoutReadBack() {
-            if (!choice.hasAnyLine()) {
+            if (!anyChoice.hasAnyLine()) {
                 return program;
             }
-            long callsFromFile = choice.places().stream()
+            long callsFromFile = anyChoice.programIndexes().stream()
                     .filter(index -> index != Program.NO_CALL)
                     .count();
-            return program.first((int) callsFromFile + choice.calls().size());
+            return program.first((int) callsFromFile + anyChoice.chosenCalls().size());
         }
 
         /**
          * Identifies the case within its test. The key is the same for every page size, although the program is not.
          */
         public Object key() {
-            return List.of(values, choice);
+            return List.of(valueByVariable, anyChoice);
         }
 
         /**
          * The facts that the test names, with their calls numbered as in the test's file. The numbers in the program
          * can differ, because the calls that replace an {@code any} line shift the later calls.
          */
-        public List<Fact> writtenFacts() {
+        public List<Fact> factsNamedInFile() {
             return facts.named().stream()
-                    .map(fact -> new Fact(choice.writtenAt(fact.call()), fact.name()))
+                    .map(fact -> new Fact(anyChoice.indexInFile(fact.call()), fact.name()))
                     .toList();
         }
 
         /** This case with calls added or removed at its end. */
         public Case withProgram(Program changed) {
-            return new Case(values, changed, injected, preempted, facts, choice);
+            return new Case(valueByVariable, changed, sweptFailureCall, sweptDelayCall, facts, anyChoice);
         }
 
         Case withFacts(NamedFacts named) {
-            return new Case(values, program, injected, preempted, named, choice);
+            return new Case(valueByVariable, program, sweptFailureCall, sweptDelayCall, named, anyChoice);
         }
 
         /**
@@ -136,13 +136,13 @@ public record Litmus(
          * cannot be, because the same number hits a different place in each build. With {@code *} in place of the
          * number, all places are tried, and the case can be compared.
          */
-        public boolean comparable() {
+        public boolean isComparableAcrossBuilds() {
             for (int i = 0; i < program.calls().size(); i++) {
                 Call call = program.calls().get(i);
-                boolean fixedFailure = call.has(Arg.FAIL_NTH) && i != injected;
+                boolean fixedFailure = call.has(Arg.FAIL_NTH) && i != sweptFailureCall;
                 // A race or a kill happens after a delay. That delay is fixed, unless the call has delay=*.
                 boolean interrupted = (call.has(Arg.RACE) || call.has(Arg.KILL)) && call.type() != CallType.SLEEP;
-                boolean fixedDelay = (interrupted && i != preempted) || call.has(Arg.RESUME);
+                boolean fixedDelay = (interrupted && i != sweptDelayCall) || call.has(Arg.RESUME);
                 if (fixedFailure || fixedDelay) {
                     return false;
                 }
@@ -154,9 +154,9 @@ public record Litmus(
          * Whether this case has an allowed value for each variable that a claim restricts. {@code allowedValues} maps
          * each of these variables to its allowed values.
          */
-        boolean isWithin(Map<String, List<String>> allowedValues) {
+        boolean hasValuesAmong(Map<String, List<String>> allowedValues) {
             return allowedValues.entrySet().stream()
-                    .allMatch(allowed -> allowed.getValue().contains(values.getOrDefault(allowed.getKey(), "")));
+                    .allMatch(allowed -> allowed.getValue().contains(valueByVariable.getOrDefault(allowed.getKey(), "")));
         }
     }
 
@@ -188,7 +188,7 @@ public record Litmus(
 
     /** This test with only some of its cases. */
     public Litmus withCases(List<Case> kept) {
-        return new Litmus(name, text, pageSize, question, labels, calls, kept, claims, partial);
+        return new Litmus(name, text, pageSize, question, labels, callTexts, kept, claims, partlyRunnableFamilies);
     }
 
     /**
@@ -197,8 +197,8 @@ public record Litmus(
     Litmus withRunnableCases(List<Case> runnable, Set<Map<String, String>> leftOut) {
         // A family is partial if some of its cases run and some were left out.
         Set<Map<String, String>> partialFamilies =
-                runnable.stream().map(Case::values).filter(leftOut::contains).collect(Collectors.toSet());
-        return new Litmus(name, text, pageSize, question, labels, calls, runnable, claims, partialFamilies);
+                runnable.stream().map(Case::valueByVariable).filter(leftOut::contains).collect(Collectors.toSet());
+        return new Litmus(name, text, pageSize, question, labels, callTexts, runnable, claims, partialFamilies);
     }
 
     /**
@@ -211,27 +211,27 @@ public record Litmus(
 
     /** Whether a call has {@code delay=*}. */
     public boolean sweepsDelay() {
-        return cases.stream().anyMatch(testCase -> testCase.preempted != Program.NO_CALL);
+        return cases.stream().anyMatch(testCase -> testCase.sweptDelayCall != Program.NO_CALL);
     }
 
     /** Whether the test has a line {@code any}. */
-    public boolean hasAny() {
-        return !cases.isEmpty() && cases.get(0).choice.hasAnyLine();
+    public boolean hasAnyLine() {
+        return !cases.isEmpty() && cases.get(0).anyChoice.hasAnyLine();
     }
 
     /** Whether an outcome of a case is known to break an {@code assume} line, or lacks a call that the line names. */
-    public boolean rulesOut(Case testCase, Answer outcome) {
-        List<Answer> outcomes = List.of(outcome);
+    public boolean breaksAssumption(Case testCase, RunOutcome outcome) {
+        List<RunOutcome> outcomes = List.of(outcome);
         for (Claim claim : claims) {
             // Only the assume lines that apply to this case's values count.
-            if (claim.kind() != Claim.Kind.ASSUME || !testCase.isWithin(claim.limits())) {
+            if (claim.kind() != Claim.Kind.ASSUME || !testCase.hasValuesAmong(claim.selectedValues())) {
                 continue;
             }
-            boolean lacksNamedCall = !claim.covers(testCase);
+            boolean lacksNamedCall = !claim.appliesTo(testCase);
             if (lacksNamedCall) {
                 return true;
             }
-            if (claim.isKnownIn(outcomes) && !claim.holds(testCase, outcomes)) {
+            if (claim.isKnownIn(outcomes) && !claim.holdsFor(testCase, outcomes)) {
                 return true;
             }
         }
@@ -253,14 +253,14 @@ public record Litmus(
      * Empty if the test has neither variables nor {@code any}.
      */
     public String describe(List<Case> described) {
-        if (!hasAny()) {
+        if (!hasAnyLine()) {
             return describeValues(described);
         }
         // Group the families by the text that describes their chosen calls. A family's first case supplies its values.
         Map<String, List<Case>> byChoices = new LinkedHashMap<>();
         for (List<Case> family : families(described)) {
             String choices =
-                    AnyChoice.describe(family.stream().map(Case::choice).toList());
+                    AnyChoice.describe(family.stream().map(Case::anyChoice).toList());
             byChoices.computeIfAbsent(choices, absent -> new ArrayList<>()).add(family.get(0));
         }
         StringJoiner text = new StringJoiner("; ");
@@ -271,16 +271,16 @@ public record Litmus(
     /** Groups cases into families. The cases of a family differ only in their choice of {@code any}. */
     public static Collection<List<Case>> families(List<Case> cases) {
         Map<Map<String, String>, List<Case>> byValues = new LinkedHashMap<>();
-        cases.forEach(testCase -> byValues.computeIfAbsent(testCase.values, absent -> new ArrayList<>())
+        cases.forEach(testCase -> byValues.computeIfAbsent(testCase.valueByVariable, absent -> new ArrayList<>())
                 .add(testCase));
         return byValues.values();
     }
 
     /** Names cases by their values, such as {@code to=33..47 n=1,15}. Empty if there is no variable. */
     public String describeValues(List<Case> described) {
-        List<String> variables = List.copyOf(cases.get(0).values.keySet());
+        List<String> variables = List.copyOf(cases.get(0).valueByVariable.keySet());
         return String.join(
                 "; ",
-                Ranges.products(variables, described.stream().map(Case::values).toList()));
+                Ranges.describeAsProducts(variables, described.stream().map(Case::valueByVariable).toList()));
     }
 }

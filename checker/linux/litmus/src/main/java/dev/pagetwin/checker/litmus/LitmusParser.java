@@ -71,7 +71,7 @@ final class LitmusParser {
         }
         // A test needs at least one call that is not "any". The error is reported at the end of the file.
         new LitmusWord(name, lines.size() + 1, 1, "the end of the file")
-                .expect(callLines.size() > anyLines.size(), "a call such as mmap");
+                .rejectUnless(callLines.size() > anyLines.size(), "a call such as mmap");
 
         List<Litmus.Case> cases = buildCases();
         ClaimParser claimParser = new ClaimParser(variables, labels, anyLines.keySet(), cases, sizes);
@@ -109,7 +109,7 @@ final class LitmusParser {
     /** The facts, such as {@code 5:tag}, that are mentioned by the claims which apply to a case. */
     private static List<Fact> claimedFacts(Litmus.Case testCase, List<Claim> claims) {
         return claims.stream()
-                .filter(claim -> claim.covers(testCase))
+                .filter(claim -> claim.appliesTo(testCase))
                 .flatMap(claim -> claim.facts().stream())
                 .toList();
     }
@@ -129,7 +129,7 @@ final class LitmusParser {
         if (claimKind != null) {
             claimLines.add(new ClaimLine(claimKind, words));
         } else if (first.text().equals("show")) {
-            LitmusWord.at(words, 1).expect(words.size() > 1, "CALL:FACT such as 5:faults");
+            LitmusWord.wordOrEndOfLine(words, 1).rejectUnless(words.size() > 1, "CALL:FACT such as 5:faults");
             showWords.addAll(words.subList(1, words.size()));
         } else if (first.text().equals("for")) {
             addVariable(words);
@@ -147,14 +147,14 @@ final class LitmusParser {
     private void addCall(List<LitmusWord> words) {
         LitmusWord first = words.get(0);
         // A counterexample file starts with "cex". The user has probably passed the wrong file.
-        first.expect(!first.text().equals("cex"), "calls with no header; pagetwin replay runs a counterexample");
+        first.rejectUnless(!first.text().equals("cex"), "calls with no header; pagetwin replay runs a counterexample");
         boolean labelled = first.text().matches("\\d+|\\w+:");
         String label = labelled ? first.text().replace(":", "") : Integer.toString(callLines.size() + 1);
         if (labels.contains(label)) {
             throw first.mistake("a second call is named " + label + "; give it another name, as in a: read");
         }
-        LitmusWord.at(words, 1).expect(!labelled || words.size() > 1, "a call such as mmap");
-        first.expect(callLines.size() < MAX_CALLS, "at most " + Phrases.count(MAX_CALLS, "call"));
+        LitmusWord.wordOrEndOfLine(words, 1).rejectUnless(!labelled || words.size() > 1, "a call such as mmap");
+        first.rejectUnless(callLines.size() < MAX_CALLS, "at most " + Phrases.count(MAX_CALLS, "call"));
         labels.add(label);
         List<LitmusWord> call = labelled ? words.subList(1, words.size()) : words;
         if (call.get(0).text().equals("any")) {
@@ -165,31 +165,31 @@ final class LitmusParser {
     }
 
     private void addAny(LitmusWord line) {
-        line.expect(line.text().matches("any( [1-9])?"), "any alone, or with a number of calls as in any 2");
+        line.rejectUnless(line.text().matches("any( [1-9])?"), "any alone, or with a number of calls as in any 2");
         int maxCalls =
                 line.text().equals("any") ? 1 : Integer.parseInt(line.text().substring("any ".length()));
         anyLines.put(callLines.size(), new AnyExpander.AnyLine(line, maxCalls));
         // A call that does nothing holds the line's place until AnyExpander replaces it.
-        callLines.add(List.of(line.part(0, AnyExpander.PLACEHOLDER.text())));
+        callLines.add(List.of(line.withTextAt(0, AnyExpander.PLACEHOLDER.text())));
     }
 
     /** Adds a line {@code for NAME in VALUES}. */
     private void addVariable(List<LitmusWord> words) {
-        LitmusWord variable = LitmusWord.at(words, 1);
-        variable.expect(
+        LitmusWord variable = LitmusWord.wordOrEndOfLine(words, 1);
+        variable.rejectUnless(
                 variable.text().matches("[A-Za-z]\\w*") && !variables.containsKey(variable.text()),
                 "a new name, as in for n in 1..4");
-        LitmusWord in = LitmusWord.at(words, 2);
-        in.expect(in.text().equals("in"), "in");
+        LitmusWord in = LitmusWord.wordOrEndOfLine(words, 2);
+        in.rejectUnless(in.text().equals("in"), "in");
 
         LitmusWord valueList = words.size() > FIRST_VALUE_WORD
                 ? LitmusWord.join(words.subList(FIRST_VALUE_WORD, words.size()))
-                : LitmusWord.at(words, FIRST_VALUE_WORD);
+                : LitmusWord.wordOrEndOfLine(words, FIRST_VALUE_WORD);
         String compactList = valueList.text().replace(", ", ",");
         // Turn symbolic sizes into numbers, and ranges such as 1..4 into their values.
-        List<String> expanded = valueList.parse(() -> Ranges.expand(sizes.withNumericRanges(compactList)));
+        List<String> expanded = valueList.withErrorsHere(() -> Ranges.expand(sizes.withNumericRanges(compactList)));
         List<String> values = expanded.stream().distinct().toList();
-        valueList.expect(
+        valueList.rejectUnless(
                 (long) combinations.size() * values.size() <= Litmus.MAX_CASES,
                 "at most " + Phrases.count(Litmus.MAX_CASES, "case") + " in all");
         variables.put(variable.text(), values);
@@ -219,7 +219,7 @@ final class LitmusParser {
             used.addAll(builder.usedVariables());
         }
         for (LitmusWord variable : variableWords) {
-            variable.expect(used.contains(variable.text()), "a variable that a call uses, as $" + variable.text());
+            variable.rejectUnless(used.contains(variable.text()), "a variable that a call uses, as $" + variable.text());
         }
         return cases;
     }

@@ -19,26 +19,26 @@ record LitmusWord(String file, int line, int column, String text) {
     }
 
     /** A word of a line, or the end of the line if that is too short. */
-    static LitmusWord at(List<LitmusWord> words, int index) {
+    static LitmusWord wordOrEndOfLine(List<LitmusWord> words, int index) {
         if (index < words.size()) {
             return words.get(index);
         }
         LitmusWord last = words.get(words.size() - 1);
-        return last.part(last.text.length(), "the end of the line");
+        return last.withTextAt(last.text.length(), "the end of the line");
     }
 
     /** Several words as one, at the place of the first. */
     static LitmusWord join(List<LitmusWord> words) {
-        return words.get(0).part(0, words.stream().map(LitmusWord::text).collect(Collectors.joining(" ")));
+        return words.get(0).withTextAt(0, words.stream().map(LitmusWord::text).collect(Collectors.joining(" ")));
     }
 
     /** Another text, at an offset from this word's column. */
-    LitmusWord part(int offset, String otherText) {
+    LitmusWord withTextAt(int offset, String otherText) {
         return new LitmusWord(file, line, column + offset, otherText);
     }
 
     /** Throws {@link BadInput} with this word and what was expected in its place, unless a condition holds. */
-    void expect(boolean holds, String expected) {
+    void rejectUnless(boolean holds, String expected) {
         if (!holds) {
             throw unexpected(expected);
         }
@@ -53,7 +53,7 @@ record LitmusWord(String file, int line, int column, String text) {
     }
 
     /** Runs a parser, and turns its {@link IllegalArgumentException} into a {@link BadInput} at this word. */
-    <T> T parse(Supplier<T> parser) {
+    <T> T withErrorsHere(Supplier<T> parser) {
         try {
             return parser.get();
         } catch (IllegalArgumentException e) {

@@ -16,19 +16,19 @@ import java.util.function.BiFunction;
  */
 final class ModelGaps {
     /** For the key of each case that has gaps: each such outcome, with the facts in which it differs from the model. */
-    private final Map<Object, Map<Answer, Set<Fact>>> gapsByCase = new HashMap<>();
+    private final Map<Object, Map<RunOutcome, Set<Fact>>> gapsByCase = new HashMap<>();
 
     /**
      * Adds the outcomes of one kernel that the model does not allow.
      *
      * @param allowed given a case and a Linux release, returns the outcomes that the model allows
      */
-    void addGapsOf(OutcomeTable<?> kernelTable, BiFunction<Litmus.Case, String, List<Answer>> allowed) {
+    void addGapsOf(OutcomeTable<?> kernelTable, BiFunction<Litmus.Case, String, List<RunOutcome>> allowed) {
         Column kernel = kernelTable.tested();
         for (Litmus.Case testCase : kernelTable.test().cases()) {
             // A kernel's column has exactly one release.
-            List<Answer> allowedOutcomes = allowed.apply(testCase, kernel.releases().get(0));
-            for (Answer outcome : kernel.runsOf(testCase).outcomes()) {
+            List<RunOutcome> allowedOutcomes = allowed.apply(testCase, kernel.releases().get(0));
+            for (RunOutcome outcome : kernel.runsOf(testCase).outcomes()) {
                 Set<Fact> differences = outcome.differencesFromClosest(allowedOutcomes);
                 if (!differences.isEmpty()) {
                     gapsByCase.computeIfAbsent(testCase.key(), key -> new LinkedHashMap<>()).put(outcome, differences);
@@ -46,8 +46,8 @@ final class ModelGaps {
     }
 
     /** Whether an outcome, from which the {@code hidden} facts have been removed, is a gap of a case. */
-    boolean isGap(Litmus.Case testCase, Answer shown, Set<Fact> hidden) {
-        Set<Answer> gaps = gapsByCase.getOrDefault(testCase.key(), Map.of()).keySet();
+    boolean isGap(Litmus.Case testCase, RunOutcome shown, Set<Fact> hidden) {
+        Set<RunOutcome> gaps = gapsByCase.getOrDefault(testCase.key(), Map.of()).keySet();
         return gaps.stream().anyMatch(gap -> gap.without(hidden).equals(shown));
     }
 

@@ -16,10 +16,10 @@ import java.util.function.BiFunction;
  * shows anyway.
  *
  * @param named the facts of its {@code show} lines and claims
- * @param narrowed the indexes of the {@code observe} calls that a {@code show} line names. Their outcome is narrowed to
+ * @param narrowedObserveCalls the indexes of the {@code observe} calls that a {@code show} line names. Their outcome is narrowed to
  *     the named facts
  */
-public record NamedFacts(List<Fact> named, List<Integer> narrowed) {
+public record NamedFacts(List<Fact> named, List<Integer> narrowedObserveCalls) {
     static final NamedFacts NONE = new NamedFacts(List.of(), List.of());
 
     static NamedFacts of(Program program, List<Fact> shown, List<Fact> claimed) {
@@ -33,18 +33,18 @@ public record NamedFacts(List<Fact> named, List<Integer> narrowed) {
     }
 
     /** Returns these facts with their calls counted as in the program that results from a choice for {@code any}. */
-    NamedFacts movedBy(AnyChoice choice) {
+    NamedFacts renumberedFor(AnyChoice choice) {
         return new NamedFacts(
                 named.stream()
-                        .map(fact -> new Fact(choice.placeOf(fact.call()), fact.name()))
+                        .map(fact -> new Fact(choice.indexInProgram(fact.call()), fact.name()))
                         .filter(fact -> fact.call() != Program.NO_CALL)
                         .toList(),
-                narrowed.stream().map(choice::placeOf).toList());
+                narrowedObserveCalls.stream().map(choice::indexInProgram).toList());
     }
 
     /** The names of the facts, costs and counters that the outcome has for a call, which is counted from 0. */
     public Set<String> shownBy(int index, Call call) {
-        Set<String> names = new LinkedHashSet<>(narrowed.contains(index) ? List.of() : Answer.names(call));
+        Set<String> names = new LinkedHashSet<>(narrowedObserveCalls.contains(index) ? List.of() : RunOutcome.factNamesShownBy(call));
         named.stream().filter(fact -> fact.call() == index).forEach(fact -> names.add(fact.name()));
         return names;
     }
@@ -55,12 +55,12 @@ public record NamedFacts(List<Fact> named, List<Integer> narrowed) {
      * @param shown the facts that the run's calls have shown
      * @param measures gives the value of a cost or a counter
      */
-    public Answer outcomeOf(Answer shown, BiFunction<CallMeasure, Fact, String> measures) {
+    public RunOutcome outcomeOf(RunOutcome shown, BiFunction<CallMeasure, Fact, String> measures) {
         List<Map<String, List<String>>> calls = new ArrayList<>();
-        for (int call = 0; call < shown.calls().size(); call++) {
+        for (int call = 0; call < shown.factsByCall().size(); call++) {
             Map<String, List<String>> facts = new LinkedHashMap<>();
-            if (!narrowed.contains(call)) {
-                facts.putAll(shown.calls().get(call));
+            if (!narrowedObserveCalls.contains(call)) {
+                facts.putAll(shown.factsByCall().get(call));
             }
             for (Fact fact : named) {
                 if (fact.call() == call) {
@@ -72,6 +72,6 @@ public record NamedFacts(List<Fact> named, List<Integer> narrowed) {
             }
             calls.add(facts);
         }
-        return new Answer(calls);
+        return new RunOutcome(calls);
     }
 }

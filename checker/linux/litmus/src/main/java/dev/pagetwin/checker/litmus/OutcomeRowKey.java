@@ -18,7 +18,7 @@ import java.util.function.Function;
  * @param seenBy for each column, whether it has the outcome
  * @param runBy for each column, whether it has run the case at all
  */
-record OutcomeRowKey(Answer outcome, RowRemark remark, String release, List<Boolean> seenBy, List<Boolean> runBy) {
+record OutcomeRowKey(RunOutcome outcome, RowRemark remark, String release, List<Boolean> seenBy, List<Boolean> runBy) {
     /** The remark at the end of a row, which mainly says which kernels have its outcome. */
     enum RowRemark {
         /** Both kernels have the outcome, or they cannot be compared. */
@@ -43,14 +43,14 @@ record OutcomeRowKey(Answer outcome, RowRemark remark, String release, List<Bool
      * @param runsOf gives the runs of a case in each column
      * @param remarkOf gives the remark for an outcome of a case
      */
-    static Map<OutcomeRowKey, List<Litmus.Case>> groupIntoRows(Litmus test, Function<Litmus.Case, List<CaseRuns>> runsOf, BiFunction<Litmus.Case, Answer, RowRemark> remarkOf) {
+    static Map<OutcomeRowKey, List<Litmus.Case>> groupIntoRows(Litmus test, Function<Litmus.Case, List<CaseRuns>> runsOf, BiFunction<Litmus.Case, RunOutcome, RowRemark> remarkOf) {
         Map<OutcomeRowKey, List<Litmus.Case>> rows = new LinkedHashMap<>();
         for (Litmus.Case testCase : test.cases()) {
-            Set<Answer> outcomes = new LinkedHashSet<>();
+            Set<RunOutcome> outcomes = new LinkedHashSet<>();
             List<CaseRuns> columns = runsOf.apply(testCase);
             List<Boolean> runBy = columns.stream().map(CaseRuns::hasRun).toList();
             columns.forEach(runs -> outcomes.addAll(runs.outcomes()));
-            for (Answer outcome : outcomes) {
+            for (RunOutcome outcome : outcomes) {
                 List<Boolean> seenBy =
                         columns.stream().map(runs -> runs.count(outcome) > 0).toList();
                 String release = onlyReleaseWith(outcome, columns);
@@ -62,9 +62,9 @@ record OutcomeRowKey(Answer outcome, RowRemark remark, String release, List<Bool
     }
 
     /** The Linux release to which some column restricts an outcome, or an empty string if no column does. */
-    private static String onlyReleaseWith(Answer outcome, List<CaseRuns> columns) {
+    private static String onlyReleaseWith(RunOutcome outcome, List<CaseRuns> columns) {
         return columns.stream()
-                .map(runs -> runs.releaseOf(outcome))
+                .map(runs -> runs.onlyReleaseWith(outcome))
                 .filter(release -> !release.isEmpty())
                 .max(Comparator.naturalOrder())
                 .orElse("");

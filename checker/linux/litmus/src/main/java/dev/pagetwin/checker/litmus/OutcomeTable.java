@@ -40,12 +40,12 @@ public record OutcomeTable<C extends Column>(
     }
 
     /** The remark for an outcome of a case: whether only the base or only the patched kernel has the outcome. */
-    private RowRemark remarkFor(Litmus.Case testCase, Answer outcome) {
+    private RowRemark remarkFor(Litmus.Case testCase, RunOutcome outcome) {
         if (!isCompared(testCase)
-                || columns().stream().allMatch(column -> column.runsOf(testCase).has(outcome))) {
+                || columns().stream().allMatch(column -> column.runsOf(testCase).hasIgnoringMeasures(outcome))) {
             return RowRemark.NONE;
         }
-        return tested.runsOf(testCase).has(outcome) ? RowRemark.ONLY_WITH_PATCH : RowRemark.ONLY_ON_BASE;
+        return tested.runsOf(testCase).hasIgnoringMeasures(outcome) ? RowRemark.ONLY_WITH_PATCH : RowRemark.ONLY_ON_BASE;
     }
 
     /**
@@ -55,27 +55,27 @@ public record OutcomeTable<C extends Column>(
     private boolean isCompared(Litmus.Case testCase) {
         Column unpatched = base;
         return unpatched != null
-                && testCase.comparable()
+                && testCase.isComparableAcrossBuilds()
                 && !tested.isNoisy(testCase)
                 && tested.isComplete(testCase)
                 && unpatched.isComplete(testCase);
     }
 
     /** How many cases cannot be compared with the base. */
-    public long uncompared() {
+    public long countUncomparedCases() {
         return test.cases().stream().filter(testCase -> !isCompared(testCase)).count();
     }
 
     /** How many cases have no outcome on the kernel under test. */
-    public long unanswered() {
+    public long countCasesWithoutOutcome() {
         return test.cases().stream()
                 .filter(testCase -> tested.runsOf(testCase).outcomes().isEmpty())
                 .count();
     }
 
     /** For each outcome of the kernel under test, the first program that had it. */
-    public List<Program> examples() {
-        Map<Answer, Program> first = new LinkedHashMap<>();
+    public List<Program> firstProgramOfEachOutcome() {
+        Map<RunOutcome, Program> first = new LinkedHashMap<>();
         for (Litmus.Case testCase : test.cases()) {
             tested.runsOf(testCase).tallies().forEach((outcome, tally) -> first.putIfAbsent(outcome, tally.program()));
         }
@@ -83,7 +83,7 @@ public record OutcomeTable<C extends Column>(
     }
 
     /** Says how the two kernels differ. Empty if they do not. */
-    public String change() {
+    public String describeDifferences() {
         List<String> parts = new ArrayList<>();
         List<OutcomeRowKey> rows = List.copyOf(rows().keySet());
         for (RowRemark remark : List.of(RowRemark.ONLY_ON_BASE, RowRemark.ONLY_WITH_PATCH)) {
@@ -104,13 +104,13 @@ public record OutcomeTable<C extends Column>(
      */
     private List<Exemption> newExemptions() {
         Column unpatched = base;
-        if (unpatched == null || uncompared() > 0) {
+        if (unpatched == null || countUncomparedCases() > 0) {
             return List.of();
         }
         List<Exemption> exemptions = new ArrayList<>();
         for (Exemption exemption : Exemption.values()) {
             // DEAD_ASID cannot be compared: only the patched kernel's runs go on until their processes exit.
-            if (exemption != Exemption.DEAD_ASID && tested.needs(exemption) && !unpatched.needs(exemption)) {
+            if (exemption != Exemption.DEAD_ASID && tested.needsExemption(exemption) && !unpatched.needsExemption(exemption)) {
                 exemptions.add(exemption);
             }
         }

@@ -41,7 +41,7 @@ final class OutcomeText {
     /** The rows of outcomes, each with the cases that have it. */
     private final Map<OutcomeRowKey, List<Litmus.Case>> rows;
     /** The outcome of each row. */
-    private final List<Answer> outcomes;
+    private final List<RunOutcome> outcomes;
 
     /** The facts that the test asks for. They are printed even if they have their usual value. */
     private final Set<Fact> askedFacts = new HashSet<>();
@@ -61,9 +61,9 @@ final class OutcomeText {
         this.rows = rows;
         this.outcomes = rows.keySet().stream().map(OutcomeRowKey::outcome).toList();
 
-        test.cases().forEach(testCase -> askedFacts.addAll(testCase.writtenFacts()));
-        for (Fact fact : Fact.of(outcomes)) {
-            List<Answer> withCall = outcomesWithCall(fact.call(), outcomes);
+        test.cases().forEach(testCase -> askedFacts.addAll(testCase.factsNamedInFile()));
+        for (Fact fact : Fact.allIn(outcomes)) {
+            List<RunOutcome> withCall = outcomesWithCall(fact.call(), outcomes);
             if (fact.variesAmong(withCall)) {
                 varyingFacts.add(fact);
             } else if (askedFacts.contains(fact) || !fact.isUsualIn(withCall.get(0))) {
@@ -76,9 +76,9 @@ final class OutcomeText {
      * The outcomes in which a call was made. A call can be missing from an outcome: the call that replaces an earlier
      * {@code any} line may have made it impossible.
      */
-    private static List<Answer> outcomesWithCall(int call, List<Answer> outcomes) {
+    private static List<RunOutcome> outcomesWithCall(int call, List<RunOutcome> outcomes) {
         return outcomes.stream()
-                .filter(outcome -> !outcome.calls().get(call).isEmpty())
+                .filter(outcome -> !outcome.factsByCall().get(call).isEmpty())
                 .toList();
     }
 
@@ -89,7 +89,7 @@ final class OutcomeText {
             return List.of();
         }
         List<String> lines = new ArrayList<>();
-        for (int call = 0; call < test.calls().size(); call++) {
+        for (int call = 0; call < test.callTexts().size(); call++) {
             lines.addAll(callLines(call, failed.isEmpty() ? " -> always " : " -> in the runs that pass, "));
         }
         lines.add(aligned(headings) + "outcome");
@@ -107,7 +107,7 @@ final class OutcomeText {
         Map<String, String> sharedValues = new LinkedHashMap<>();
         for (Fact fact : sharedFacts) {
             // A shared fact has the same value in every outcome, so any outcome will do.
-            Answer example = outcomesWithCall(fact.call(), outcomes).get(0);
+            RunOutcome example = outcomesWithCall(fact.call(), outcomes).get(0);
             sharedValues.putAll(valuesByLabel(List.of(fact), example));
         }
         return new OutcomeRows(headings, sharedValues, shown);
@@ -120,13 +120,13 @@ final class OutcomeText {
 
     private OutcomeRows.Row reportFailedRow(String reason, List<Litmus.Case> cases) {
         List<@Nullable Long> counts =
-                countsByColumn(cases, runs -> runs.failure().equals(reason) ? runs.failed() : 0);
+                countsByColumn(cases, runs -> runs.failureReason().equals(reason) ? runs.failedRuns() : 0);
         String text = reason.isEmpty() ? "FAILED" : "FAILED: " + reason;
         return new OutcomeRows.Row(counts, /* facts= */ Map.of(), text + forCasesSuffix(cases));
     }
 
     /** The values that an outcome has for some facts, keyed by {@code CALL:FACT}. */
-    private Map<String, String> valuesByLabel(List<Fact> facts, Answer outcome) {
+    private Map<String, String> valuesByLabel(List<Fact> facts, RunOutcome outcome) {
         Map<String, String> values = new LinkedHashMap<>();
         for (Fact fact : facts) {
             if (fact.isIn(outcome)) {
@@ -142,13 +142,13 @@ final class OutcomeText {
         for (Litmus.Case testCase : test.cases()) {
             List<CaseRuns> columns = runsOf.apply(testCase);
             List<String> reasons = columns.stream()
-                    .filter(runs -> runs.failed() > 0)
-                    .map(CaseRuns::failure)
+                    .filter(runs -> runs.failedRuns() > 0)
+                    .map(CaseRuns::failureReason)
                     .distinct()
                     .toList();
             for (String reason : reasons) {
                 List<Boolean> failedBy = columns.stream()
-                        .map(runs -> runs.failed() > 0 && runs.failure().equals(reason))
+                        .map(runs -> runs.failedRuns() > 0 && runs.failureReason().equals(reason))
                         .toList();
                 failed.computeIfAbsent(new FailedRow(reason, failedBy), row -> new ArrayList<>())
                         .add(testCase);
@@ -173,7 +173,7 @@ final class OutcomeText {
             return List.of();
         }
         String facts = shared.isEmpty() ? "" : beforeFacts + String.join(" ", shared);
-        return Wrap.words("  " + test.labels().get(call) + ": ", test.calls().get(call) + facts);
+        return Wrap.words("  " + test.labels().get(call) + ": ", test.callTexts().get(call) + facts);
     }
 
     /** The text of a row: its varying facts, its cases, and any remark. */
@@ -184,15 +184,15 @@ final class OutcomeText {
     }
 
     /** The varying facts of an outcome, such as {@code 4:tag=1 5:!cont}. */
-    private String varyingFactsText(Answer outcome) {
-        String nothingToShow = test.hasAny() ? "every check passes" : "every call succeeds";
+    private String varyingFactsText(RunOutcome outcome) {
+        String nothingToShow = test.hasAnyLine() ? "every check passes" : "every call succeeds";
         StringJoiner facts = new StringJoiner(" ").setEmptyValue(sharedFacts.isEmpty() ? nothingToShow : "as above");
         // Normally a fact is left out if it is unknown and the test did not ask for it. But if that holds for every
         // varying fact, these facts are printed after all, since the row would otherwise be blank.
         boolean printsUnknownFacts = varyingFacts.stream().allMatch(fact -> isUnknownAndUnasked(fact, outcome));
-        for (int call = 0; call < test.calls().size(); call++) {
+        for (int call = 0; call < test.callTexts().size(); call++) {
             String label = test.labels().get(call);
-            boolean isMadeHere = !outcome.calls().get(call).isEmpty();
+            boolean isMadeHere = !outcome.factsByCall().get(call).isEmpty();
             // Say that a call is missing only if some other row has it.
             if (!isMadeHere && !outcomesWithCall(call, outcomes).isEmpty()) {
                 facts.add("(call " + label + " is not made)");
@@ -207,8 +207,8 @@ final class OutcomeText {
         return facts.toString();
     }
 
-    private boolean isUnknownAndUnasked(Fact fact, Answer outcome) {
-        return !askedFacts.contains(fact) && fact.isUnreadIn(outcome);
+    private boolean isUnknownAndUnasked(Fact fact, RunOutcome outcome) {
+        return !askedFacts.contains(fact) && fact.isWhollyUnknownIn(outcome);
     }
 
     /** The sum of a count over some cases, in each column. It is null for a column that has run none of them. */
@@ -241,6 +241,6 @@ final class OutcomeText {
      * Names the cases of a row, as " for ...". Empty if the row applies to all cases and the test has no {@code any}.
      */
     private String forCasesSuffix(List<Litmus.Case> cases) {
-        return test.hasAny() || cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
+        return test.hasAnyLine() || cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
     }
 }

@@ -102,7 +102,7 @@ final class Ranges {
      *
      * @param cases for each case, the value of each variable
      */
-    static List<String> products(List<String> variables, List<Map<String, String>> cases) {
+    static List<String> describeAsProducts(List<String> variables, List<Map<String, String>> cases) {
         if (variables.isEmpty()) {
             return List.of("");
         }
@@ -116,7 +116,7 @@ final class Ranges {
         // Maps each description of the other variables to the values of this variable that go with it.
         Map<String, List<String>> valuesByRest = new LinkedHashMap<>();
         casesByValue.forEach((value, matching) -> {
-            for (String rest : products(variables.subList(1, variables.size()), matching)) {
+            for (String rest : describeAsProducts(variables.subList(1, variables.size()), matching)) {
                 valuesByRest.computeIfAbsent(rest, absent -> new ArrayList<>()).add(value);
             }
         });

@@ -52,7 +52,7 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         for (Litmus.Case testCase : forPageSize.cases()) {
             // If the program as the user wrote it is skipped, skip its whole family. Otherwise, "any" could insert an
             // exit before the unsupported call. That case would run and PASS without testing anything.
-            if (skippedAsWritten.contains(testCase.values())) {
+            if (skippedAsWritten.contains(testCase.valueByVariable())) {
                 continue;
             }
             String reason = whySkipped.apply(testCase);
@@ -60,20 +60,20 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
                 runnable.add(testCase);
                 continue;
             }
-            reasonByFamily.putIfAbsent(testCase.values(), reason);
-            if (testCase.choice().calls().isEmpty()) {
-                skippedAsWritten.add(testCase.values());
+            reasonByFamily.putIfAbsent(testCase.valueByVariable(), reason);
+            if (testCase.anyChoice().chosenCalls().isEmpty()) {
+                skippedAsWritten.add(testCase.valueByVariable());
             }
         }
         Litmus test = forPageSize.withRunnableCases(runnable, reasonByFamily.keySet());
         // A family counts as skipped only if none of its cases runs.
-        runnable.forEach(testCase -> reasonByFamily.remove(testCase.values()));
+        runnable.forEach(testCase -> reasonByFamily.remove(testCase.valueByVariable()));
         // One statement for each distinct reason, with the number of families that it stops.
         List<String> skipped = new TreeSet<>(reasonByFamily.values())
                 .stream()
                         .map(reason -> describeSkipped(Collections.frequency(reasonByFamily.values(), reason), reason))
                         .toList();
-        return new RunnableCases(test, skipped, test.hasAny() ? describeLeftOut(forPageSize.cases(), runnable) : List.of());
+        return new RunnableCases(test, skipped, test.hasAnyLine() ? describeLeftOut(forPageSize.cases(), runnable) : List.of());
     }
 
     /** All statements on what does not run. */
@@ -87,7 +87,7 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         if (!skipped.isEmpty()) {
             caveats.add("some cases were skipped");
         }
-        if (!test.partial().isEmpty()) {
+        if (!test.partlyRunnableFamilies().isEmpty()) {
             caveats.add("any left out some calls");
         }
         return caveats;
@@ -105,7 +105,7 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         Set<Call> callsRun = chosenCalls(runnable);
         Set<CallType> typesRun = callsRun.stream().map(Call::type).collect(Collectors.toSet());
         Set<CallType> typesNeverChosen = EnumSet.allOf(CallType.class);
-        typesNeverChosen.removeAll(AnyCalls.UNRELATED);
+        typesNeverChosen.removeAll(AnyCalls.TYPES_NEVER_TRIED);
         Set<String> callsThatCannotRun = new LinkedHashSet<>();
         for (Call call : chosenCalls(allCases)) {
             typesNeverChosen.remove(call.type());
@@ -130,7 +130,7 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
 
     private static Set<Call> chosenCalls(List<Litmus.Case> cases) {
         Set<Call> calls = new LinkedHashSet<>();
-        cases.forEach(testCase -> calls.addAll(testCase.choice().calls()));
+        cases.forEach(testCase -> calls.addAll(testCase.anyChoice().chosenCalls()));
         return calls;
     }
 }

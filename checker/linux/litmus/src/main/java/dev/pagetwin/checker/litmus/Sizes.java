@@ -42,11 +42,11 @@ public record Sizes(int pageSize) {
      *
      * @throws IllegalArgumentException if it divides by 0, or overflows
      */
-    String pages(String text) {
+    String evaluateAsPages(String text) {
         // Replace the brackets by their values, from the inside out.
         String flat = text;
         for (Matcher inner = BRACKETS.matcher(flat); inner.find(); inner.reset(flat)) {
-            flat = inner.replaceAll(found -> pages(String.valueOf(found.group(1))));
+            flat = inner.replaceAll(found -> evaluateAsPages(String.valueOf(found.group(1))));
         }
         if (!EXPRESSION.matcher(flat).matches()) {
             return text;
@@ -65,13 +65,13 @@ public record Sizes(int pageSize) {
     }
 
     /**
-     * Like {@link #pages}, but returns a folio order. An expression with {@code cont} or {@code pmd} is a size, and is
+     * Like {@link #evaluateAsPages}, but returns a folio order. An expression with {@code cont} or {@code pmd} is a size, and is
      * converted to its order: {@code cont} gives 4 with 4K pages. A plain number is an order already.
      *
      * @throws IllegalArgumentException if no folio has that size
      */
-    String order(String text) {
-        String value = pages(text);
+    String evaluateAsOrder(String text) {
+        String value = evaluateAsPages(text);
         boolean namesSize = text.contains("cont") || text.contains("pmd");
         if (value.equals(text) || !namesSize) {
             return value;
@@ -94,11 +94,11 @@ public record Sizes(int pageSize) {
     /** Returns a list such as {@code 1,cont..2*cont} with numbers at the ends of its ranges. */
     String withNumericRanges(String list) {
         return Stream.of(list.split(",", -1))
-                .map(part -> part.contains("..") ? mapValues(part, this::pages) : part)
+                .map(part -> part.contains("..") ? mapValues(part, this::evaluateAsPages) : part)
                 .collect(Collectors.joining(","));
     }
 
-    /** Applies {@link #pages} or {@link #order} to each value of a list, and to each end of its ranges. */
+    /** Applies {@link #evaluateAsPages} or {@link #evaluateAsOrder} to each value of a list, and to each end of its ranges. */
     static String mapValues(String list, UnaryOperator<String> compute) {
         return VALUE_IN_LIST.matcher(list)
                 .replaceAll(value -> Matcher.quoteReplacement(compute.apply(value.group())));
@@ -108,7 +108,7 @@ public record Sizes(int pageSize) {
      * Puts a real size into the name of a sysfs counter: with 4K pages, {@code hugepages-cont.X} becomes
      * {@code hugepages-64kB.X}.
      */
-    public String counter(String name) {
+    public String resolveCounterName(String name) {
         String resolved = name;
         for (String size : List.of("cont", "pmd")) {
             int kilobytes = pageSize / 1024 * evaluateOperand(size);

@@ -30,7 +30,7 @@ final class UndefinedCallError {
      * @param lineOfCall gives the line of the test for the index of a call
      */
     static BadInput atLastCall(Program written, IntFunction<LitmusWord> lineOfCall) {
-        Program program = Variant.inSequence(written);
+        Program program = Variant.withoutRaces(written);
         int last = program.calls().size() - 1;
         List<String> remedies = new ArrayList<>();
         for (int i = last; i >= Math.max(0, last - MAX_EARLIER_CALLS_SEARCHED); i--) {

@@ -41,7 +41,7 @@ public record UnmetClaim(
     }
 
     /** This broken claim, once it is known to be broken only in a gap of the model. */
-    public UnmetClaim inGap() {
+    public UnmetClaim asBrokenOnlyInGap() {
         return new UnmetClaim(test, claim, Cause.BROKEN_IN_GAP, message + ", where pagetwin's model has a gap", null);
     }
 }

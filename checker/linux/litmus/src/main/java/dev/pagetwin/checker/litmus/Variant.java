@@ -14,15 +14,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code fail-nth=*}, for each role of the threads in a race, and for one or two CPUs. A variant may add or reorder
  * calls.
  *
- * @param numbers for each call of the case, its number in {@code program}, from 1. Empty if the run gives no outcome
- * @param preempted the index of the call with {@code delay=*}, or {@link Program#NO_CALL}
+ * @param callNumbers for each call of the case, its number in {@code program}, from 1. Empty if the run gives no outcome
+ * @param sweptDelayCall the index of the call with {@code delay=*}, or {@link Program#NO_CALL}
  */
-public record Variant(Program program, List<Integer> numbers, int preempted) {
+public record Variant(Program program, List<Integer> callNumbers, int sweptDelayCall) {
     /**
      * Returns the program in a form that a kernel can run: as it is if the specification defines all of it, else with
      * {@code unchecked=yes}. Null if that does not help either.
      */
-    public static @Nullable Program runnable(Program program) {
+    public static @Nullable Program runnableFormOrNull(Program program) {
         if (program.defined().equals(program)) {
             return program;
         }
@@ -31,7 +31,7 @@ public record Variant(Program program, List<Integer> numbers, int preempted) {
     }
 
     /** Whether a call is made a second time if its injected allocation failure has made it fail. */
-    public static boolean repeats(Program program, Call call) {
+    public static boolean isRetriedAfterInjectedFailure(Program program, Call call) {
         return call.has(Arg.FAIL_NTH)
                 && !call.type().invisible()
                 && (!program.uses(Arg.UNCHECKED) || call.type() == CallType.FORK);
@@ -39,7 +39,7 @@ public record Variant(Program program, List<Integer> numbers, int preempted) {
 
     /** A program as the file has it, with no delay to sweep. */
     public static Variant asWritten(Program program) {
-        return exactly(Objects.requireNonNullElse(runnable(program), program));
+        return exactly(Objects.requireNonNullElse(runnableFormOrNull(program), program));
     }
 
     /** A program with nothing added or moved. */
@@ -52,26 +52,26 @@ public record Variant(Program program, List<Integer> numbers, int preempted) {
 
     /** A program without its races. Its runs are checked for violations, but add no outcome to the test's table. */
     public static Variant withoutOutcome(Program program) {
-        return new Variant(inSequence(program), List.of(), Program.NO_CALL);
+        return new Variant(withoutRaces(program), List.of(), Program.NO_CALL);
     }
 
     /** A program with its calls one after the other. */
-    public static Program inSequence(Program program) {
+    public static Program withoutRaces(Program program) {
         return program.map(call -> call.has(Arg.KILL)
                 ? call
                 : call.with(Arg.RACE, 0).with(Arg.DELAY, 0).with(Arg.RESUME, 0).with(Arg.RESUME_FLUSH, 0));
     }
 
     /** The calls before the preempted one. */
-    public Program path() {
-        return program.first(preempted);
+    public Program callsBeforeSweptDelay() {
+        return program.first(sweptDelayCall);
     }
 
     public boolean hasOutcome() {
-        return !numbers.isEmpty();
+        return !callNumbers.isEmpty();
     }
 
     public Program withDelay(int delay) {
-        return program.with(preempted, call -> call.with(Arg.DELAY, delay));
+        return program.with(sweptDelayCall, call -> call.with(Arg.DELAY, delay));
     }
 }

@@ -144,7 +144,7 @@ class LitmusTest {
         assertThat(program.calls().get(0).len()).isEqualTo(len);
         assertThat(test.claims().get(0).terms().get(0).valuesFor(test.cases().get(0)))
                 .containsExactly("" + order);
-        assertThat(new Sizes(pageSize).counter("hugepages-cont.swpin"))
+        assertThat(new Sizes(pageSize).resolveCounterName("hugepages-cont.swpin"))
                 .isEqualTo("hugepages-" + kilobytes + "kB.swpin");
     }
 
@@ -168,7 +168,7 @@ class LitmusTest {
         Litmus test = parse("for n in " + declared + "; mmap len=$n; require n=" + limit + " 1:result=0")
                 .forPageSize(pageSize);
 
-        assertThat(test.claims().get(0).limits().get("n")).containsExactly(chosen);
+        assertThat(test.claims().get(0).selectedValues().get("n")).containsExactly(chosen);
     }
 
     @ParameterizedTest
@@ -205,7 +205,7 @@ class LitmusTest {
     @Test
     void anyMakesNoUndefinedCallEvenInAnUncheckedTest() {
         assertThat(parse("setup unchecked=yes; mmap; any").cases())
-                .flatExtracting(testCase -> testCase.choice().calls())
+                .flatExtracting(testCase -> testCase.anyChoice().chosenCalls())
                 .extracting(Call::type)
                 .contains(CallType.MUNMAP)
                 .doesNotContain(CallType.HWPOISON);

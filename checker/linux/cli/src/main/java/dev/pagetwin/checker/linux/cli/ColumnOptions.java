@@ -31,20 +31,20 @@ final class ColumnOptions {
      *
      * @throws BadInput if the options conflict, or a design is given twice, cannot be loaded or does not compile
      */
-    List<LitmusDesigns.Judged> load(SourceOptions sources) {
+    List<LitmusDesigns.DesignUnderTest> load(SourceOptions sources) {
         List<String> names = designs.names();
         Design compiled = sources.compiledInsteadOf(designs);
         if (names.isEmpty()) {
             Design design = compiled == null ? designs.design() : compiled;
-            return List.of(new LitmusDesigns.Judged(design.name(), design, comparison.of(design)));
+            return List.of(new LitmusDesigns.DesignUnderTest(design.name(), design, comparison.of(design)));
         }
-        List<LitmusDesigns.Judged> columns = new ArrayList<>();
+        List<LitmusDesigns.DesignUnderTest> columns = new ArrayList<>();
         for (String name : names) {
             if (Collections.frequency(names, name) > 1) {
                 throw new BadInput("--design: " + name + " is given twice");
             }
             Design design = designs.load(name);
-            columns.add(new LitmusDesigns.Judged(name, design, comparison.of(design)));
+            columns.add(new LitmusDesigns.DesignUnderTest(name, design, comparison.of(design)));
         }
         return columns;
     }

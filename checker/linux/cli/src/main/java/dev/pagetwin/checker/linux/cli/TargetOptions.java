@@ -123,7 +123,7 @@ final class TargetOptions {
      * Opens the kernel of {@code linux run}. With several kernels, or with designs (implementations that run on the
      * model), it returns a comparison. The comparison prints a table of outcomes, with one column per kernel or design.
      */
-    OpenKernel openForTests(Command command, RunContext context, List<LitmusDesigns.Judged> designs) {
+    OpenKernel openForTests(Command command, RunContext context, List<LitmusDesigns.DesignUnderTest> designs) {
         Map<String, KernelOptions> optionsByKernel = kernel.splitByKernel();
         if (optionsByKernel.size() == 1 && designs.isEmpty()) {
             return openKernel(command, context, KernelSearchChoice.NONE).open();

@@ -83,7 +83,7 @@ class LitmusVerdictTest {
 
         FrontEnds frontEnds = new FrontEnds(temp);
         Map<String, Verdict> verdicts = frontEnds.verdictsOfSteps(run.bounds(), beforeTheFailure, design);
-        LitmusDesigns.Judged judged = new LitmusDesigns.Judged(name, design, Compare.REFINEMENT);
+        LitmusDesigns.DesignUnderTest judged = new LitmusDesigns.DesignUnderTest(name, design, Compare.REFINEMENT);
         verdicts.put(
                 "litmus test",
                 new LitmusDesigns(List.of(judged), frontEnds.context(Progress.NONE, Stop.NEVER))

@@ -60,7 +60,7 @@ public abstract class LitmusContract implements RunsLitmusTests {
         List<Path> files = JunitCheck.files(litmusTests(), List.of(Litmus.EXTENSION));
         Design design = LockstepChains.load(design(), parameters());
         Compare compare = strict() ? Compare.STATE : Compare.REFINEMENT;
-        LitmusDesigns.Judged judged = new LitmusDesigns.Judged(design.name(), design, compare);
+        LitmusDesigns.DesignUnderTest judged = new LitmusDesigns.DesignUnderTest(design.name(), design, compare);
         JunitCheck check = new JunitCheck(TEST, reports());
         check.run(context -> new LitmusDesigns(List.of(judged), check, context)
                 .run(files.stream().map(LitmusFiles::read).toList()));

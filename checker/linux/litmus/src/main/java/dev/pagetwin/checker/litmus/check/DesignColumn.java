@@ -2,7 +2,7 @@ package dev.pagetwin.checker.litmus.check;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.CaseRuns;
 import dev.pagetwin.checker.litmus.Column;
 import dev.pagetwin.checker.litmus.Litmus;
@@ -113,8 +113,8 @@ public final class DesignColumn implements Column {
             Variant variant = Variant.exactly(testCase.program());
             result.outcomes().forEach((rawOutcome, tally) -> {
                 // The calls that replace an "any" line have shifted the numbers of the later calls.
-                Answer outcome = testCase.choice().asWritten(rawOutcome);
-                if (appliesAssumptions && test.rulesOut(testCase, outcome)) {
+                RunOutcome outcome = testCase.anyChoice().renumberedAsInFile(rawOutcome);
+                if (appliesAssumptions && test.breaksAssumption(testCase, outcome)) {
                     runsLeftOutByAssume += tally.count();
                 } else {
                     inTable.add(outcome, new CaseRuns.Tally(variant, testCase.program(), tally.count(), tally.release()));
@@ -137,13 +137,13 @@ public final class DesignColumn implements Column {
         Litmus test = runnable.test();
         return family.stream()
                 .anyMatch(testCase ->
-                        outcomesOf(testCase).stream().anyMatch(outcome -> !test.rulesOut(testCase, outcome)));
+                        outcomesOf(testCase).stream().anyMatch(outcome -> !test.breaksAssumption(testCase, outcome)));
     }
 
     /** All outcomes of a case, including the outcomes that break an {@code assume} line. */
-    private List<Answer> outcomesOf(Litmus.Case testCase) {
+    private List<RunOutcome> outcomesOf(Litmus.Case testCase) {
         return resultOf(testCase).outcomes().keySet().stream()
-                .map(testCase.choice()::asWritten)
+                .map(testCase.anyChoice()::renumberedAsInFile)
                 .toList();
     }
 
@@ -152,8 +152,8 @@ public final class DesignColumn implements Column {
      * assumes. For a release that is not among {@link #releases}, the outcomes of all releases are allowed. The list is
      * empty unless all runs of the case were made and have passed.
      */
-    public List<Answer> allowed(Litmus.Case testCase, String release) {
-        List<Answer> allowed = new ArrayList<>();
+    public List<RunOutcome> allowed(Litmus.Case testCase, String release) {
+        List<RunOutcome> allowed = new ArrayList<>();
         if (!resultsByCase.containsKey(testCase.key()) || !isComplete(testCase)) {
             return allowed;
         }
@@ -162,7 +162,7 @@ public final class DesignColumn implements Column {
             boolean occursOnRelease =
                     tally.release().isEmpty() || tally.release().equals(release);
             if (!isKnownRelease || occursOnRelease) {
-                allowed.add(testCase.choice().asWritten(outcome));
+                allowed.add(testCase.anyChoice().renumberedAsInFile(outcome));
             }
         });
         return allowed;
@@ -175,7 +175,7 @@ public final class DesignColumn implements Column {
 
     /** Describes each limit that has made this fact unknown in one of these cases. */
     @Override
-    public List<String> limitsHiding(String fact, List<Litmus.Case> cases) {
+    public List<String> modelLimitsHiding(String fact, List<Litmus.Case> cases) {
         List<String> differences = new ArrayList<>();
         limitsMet(cases).forEach((limit, facts) -> {
             if (facts.contains(fact)) {
@@ -214,12 +214,12 @@ public final class DesignColumn implements Column {
 
     /** Names the operations of the shortest run with this outcome. Empty if the case has no other outcome. */
     @Override
-    public String describeRun(Litmus.Case testCase, Answer outcome) {
+    public String describeRun(Litmus.Case testCase, RunOutcome outcome) {
         if (resultOf(testCase).outcomes().size() == 1) {
             return "";
         }
         return resultOf(testCase).outcomes().entrySet().stream()
-                .filter(tally -> testCase.choice().asWritten(tally.getKey()).equals(outcome))
+                .filter(tally -> testCase.anyChoice().renumberedAsInFile(tally.getKey()).equals(outcome))
                 .map(Map.Entry::getValue)
                 .min(Comparator.comparingInt(tally -> tally.witness().ops().size()))
                 .map(DesignColumn::describe)
@@ -299,7 +299,7 @@ public final class DesignColumn implements Column {
 
     /** The number of cases in which some run has failed a check. */
     long failedCases() {
-        return tableRunsByCase.values().stream().filter(runs -> runs.failed() > 0).count();
+        return tableRunsByCase.values().stream().filter(runs -> runs.failedRuns() > 0).count();
     }
 
     long runsInTable() {

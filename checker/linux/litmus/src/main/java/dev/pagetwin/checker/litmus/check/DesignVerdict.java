@@ -45,7 +45,7 @@ public record DesignVerdict(DesignColumn column) {
                     .toList();
             claims.replaceAll(unmet -> {
                 boolean isBrokenOnlyInGaps = isBrokenRequirement(unmet) && !brokenOutsideGaps.contains(unmet.claim());
-                return isBrokenOnlyInGaps ? unmet.inGap() : unmet;
+                return isBrokenOnlyInGaps ? unmet.asBrokenOnlyInGap() : unmet;
             });
         }
         return claims.stream().map(OpenClaim::new).map(LitmusVerdicts::judge).toList();
@@ -85,8 +85,8 @@ public record DesignVerdict(DesignColumn column) {
         }
         // The facts that the model does not have at all, as opposed to those that a known difference from Linux hides.
         List<String> lackedFacts = unknownFacts().stream()
-                .filter(name -> column.lacks(column.test(), name))
-                .filter(name -> column.limitsHiding(name, column.test().cases()).isEmpty())
+                .filter(name -> column.neverKnows(column.test(), name))
+                .filter(name -> column.modelLimitsHiding(name, column.test().cases()).isEmpty())
                 .toList();
         return new LitmusEvidence.ModelLimits(runsLeftOut, lackedFacts, caveats());
     }
@@ -100,7 +100,7 @@ public record DesignVerdict(DesignColumn column) {
             caveats.add("some facts are unknown");
         }
         boolean asksForInjection =
-                column.test().cases().stream().anyMatch(testCase -> testCase.injected() != Program.NO_CALL);
+                column.test().cases().stream().anyMatch(testCase -> testCase.sweptFailureCall() != Program.NO_CALL);
         if (asksForInjection && column.injectedRuns() == 0) {
             caveats.add("fail-nth injected no failure in a test");
         }
@@ -110,7 +110,7 @@ public record DesignVerdict(DesignColumn column) {
     /** The names of the facts that the test asks for, and that are unknown somewhere in the table. */
     private List<String> unknownFacts() {
         return column.test().cases().stream()
-                .flatMap(testCase -> testCase.writtenFacts().stream()
+                .flatMap(testCase -> testCase.factsNamedInFile().stream()
                         .filter(fact -> fact.isUnknownIn(column.runsOf(testCase).outcomes())))
                 .map(Fact::name)
                 .distinct()

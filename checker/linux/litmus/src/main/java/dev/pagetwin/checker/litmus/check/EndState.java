@@ -3,7 +3,7 @@ package dev.pagetwin.checker.litmus.check;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.AnyCalls;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.Variant;
@@ -39,13 +39,13 @@ final class EndState {
         }
         List<Call> observeCalls = observeAllMappedPages(program);
         CaseResult result = runner.run(test, first.withProgram(program.then(observeCalls)));
-        List<Map.Entry<Answer, CaseResult.Runs>> outcomes = result.outcomes().entrySet().stream()
-                .filter(outcome -> !test.rulesOut(first, first.choice().asWritten(outcome.getKey())))
+        List<Map.Entry<RunOutcome, CaseResult.Runs>> outcomes = result.outcomes().entrySet().stream()
+                .filter(outcome -> !test.breaksAssumption(first, first.anyChoice().renumberedAsInFile(outcome.getKey())))
                 .toList();
         if (outcomes.isEmpty()) {
             return List.of();
         }
-        Answer shown = outcomes.get(0).getKey();
+        RunOutcome shown = outcomes.get(0).getKey();
         String release = outcomes.get(0).getValue().release();
         String heading = "at the end" + (outcomes.size() > 1 ? " of one run" : "")
                 + (release.isEmpty() ? "" : " as Linux " + release)
@@ -66,7 +66,7 @@ final class EndState {
     /** An {@code observe} call for each stretch of pages that is mapped at the end of the program. */
     private static List<Call> observeAllMappedPages(Program program) {
         Memory memory = Memory.initial(program.setup());
-        for (Step step : Variant.inSequence(program).steps()) {
+        for (Step step : Variant.withoutRaces(program).steps()) {
             memory = Objects.requireNonNullElse(step.predict(memory), memory);
         }
         return AnyCalls.onAllPages(memory, Call.of(CallType.OBSERVE).with(Arg.VIEW, "each"));
@@ -77,7 +77,7 @@ final class EndState {
      *
      * @param call the index of {@code observe} in the outcome
      */
-    private static void addRows(Table table, Call observe, Answer outcome, int call) {
+    private static void addRows(Table table, Call observe, RunOutcome outcome, int call) {
         int first = 0;
         for (int page = 1; page <= observe.len(); page++) {
             List<String> cells = new PageCells(outcome, call, first).cells();

@@ -42,7 +42,7 @@ import java.util.function.Predicate;
  */
 public final class LitmusDesigns {
     /** A design, the heading of its column, and what is compared between the design and the specification. */
-    public record Judged(String heading, Design design, Compare compare) {}
+    public record DesignUnderTest(String heading, Design design, Compare compare) {}
 
     /**
      * What the designs add to a comparison of kernels.
@@ -62,7 +62,7 @@ public final class LitmusDesigns {
     /** How many designs are named in the sentence that says what was tested. */
     private static final int MAX_DESIGNS_NAMED = 3;
 
-    private final List<Judged> designs;
+    private final List<DesignUnderTest> designs;
     private final FailureWriter writer;
     private final RunContext context;
 
@@ -75,11 +75,11 @@ public final class LitmusDesigns {
      */
     private final List<TestResult> countedVerdicts = new ArrayList<>();
 
-    public LitmusDesigns(List<Judged> designs, RunContext context) {
+    public LitmusDesigns(List<DesignUnderTest> designs, RunContext context) {
         this(designs, Failures.writer(context), context);
     }
 
-    public LitmusDesigns(List<Judged> designs, FailureWriter writer, RunContext context) {
+    public LitmusDesigns(List<DesignUnderTest> designs, FailureWriter writer, RunContext context) {
         this.designs = designs;
         this.writer = writer;
         this.context = context;
@@ -105,7 +105,7 @@ public final class LitmusDesigns {
         addUntestedCode(results);
         StringJoiner conclusion = new StringJoiner("; ").add(FileResults.counts(countedVerdicts));
         caveats.forEach(conclusion::add);
-        List<Design> subjects = designs.stream().map(Judged::design).toList();
+        List<Design> subjects = designs.stream().map(DesignUnderTest::design).toList();
         String tested = Phrases.first(MAX_DESIGNS_NAMED, subjects.stream().map(Scope::subject).toList()) + " against the specification";
         return FileResults.of(results, tested, subjects, conclusion.toString());
     }
@@ -155,7 +155,7 @@ public final class LitmusDesigns {
 
     /** Adds a result for the code of each design that no test has executed. */
     private void addUntestedCode(List<TestResult> results) {
-        for (Judged subject : designs) {
+        for (DesignUnderTest subject : designs) {
             List<TestResult> untestedCode = DesignCoverage.gaps(subject.design);
             results.addAll(untestedCode);
             countedVerdicts.addAll(untestedCode);
@@ -174,7 +174,7 @@ public final class LitmusDesigns {
             table.markGaps(DesignColumn.PAGE_SIZE, reference::allowed);
         }
         List<ColumnResult> results = new ArrayList<>();
-        for (Judged subject : designs) {
+        for (DesignUnderTest subject : designs) {
             // If the user has asked for the reference design, reuse the column that was just computed.
             DesignColumn column =
                     reference != null && subject.design == Designs.reference() ? reference : runColumn(test, subject);
@@ -188,7 +188,7 @@ public final class LitmusDesigns {
         return results;
     }
 
-    private DesignColumn runColumn(Litmus test, Judged subject) {
+    private DesignColumn runColumn(Litmus test, DesignUnderTest subject) {
         return DesignColumn.run(test, subject.design, subject.compare, context.progress(), context.stop());
     }
 
@@ -199,7 +199,7 @@ public final class LitmusDesigns {
      * @param detail the lines to print below the verdict
      */
     private List<TestResult> judge(
-            Judged subject, DesignColumn column, Predicate<Litmus.Case> hasGap, List<String> detail) {
+            DesignUnderTest subject, DesignColumn column, Predicate<Litmus.Case> hasGap, List<String> detail) {
         List<TestResult> results = new ArrayList<>();
         for (DesignFailure failure : column.failures()) {
             results.add(results.size() < MAX_FAILURES_SHRUNK ? shrinkAndWrite(subject, failure) : reportUnshrunk(failure));
@@ -218,7 +218,7 @@ public final class LitmusDesigns {
         return results;
     }
 
-    private TestResult shrinkAndWrite(Judged subject, DesignFailure failure) {
+    private TestResult shrinkAndWrite(DesignUnderTest subject, DesignFailure failure) {
         // A max of 0 means that the amount of work is not known.
         context.progress().at("shrinking a failure of " + subject.heading, /* steps= */ 0, /* max= */ 0);
         Counterexample counterexample = failure.shrunk(subject.design, subject.compare, context.stop());

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.litmus.check;
 
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,7 +12,7 @@ import java.util.List;
  * @param call the index of the {@code observe} in the outcome
  * @param page the index of the page in that call
  */
-record PageCells(Answer outcome, int call, int page) {
+record PageCells(RunOutcome outcome, int call, int page) {
     private static final String UNKNOWN = "?";
 
     /** The PTE, the page and the swap slot. */
@@ -29,7 +29,7 @@ record PageCells(Answer outcome, int call, int page) {
         }
         List<String> words = new ArrayList<>(List.of(permission()));
         // On arm64, the hardware marks a writable PTE as dirty by clearing its read-only bit.
-        boolean isDirtyByHardware = isYes("write") && value("read-only").equals(Answer.NO);
+        boolean isDirtyByHardware = isYes("write") && value("read-only").equals(RunOutcome.NO);
         if (isYes("sw-dirty") || isDirtyByHardware) {
             words.add("dirty");
         } else if (isUnknown("sw-dirty")) {
@@ -52,13 +52,13 @@ record PageCells(Answer outcome, int call, int page) {
 
     private String physicalPage() {
         if (!isYes("resident")) {
-            return isUnknown("resident") ? UNKNOWN : Answer.NOTHING;
+            return isUnknown("resident") ? UNKNOWN : RunOutcome.NOTHING;
         }
         if (isYes("zero")) {
             return "zero page";
         }
         List<String> words = new ArrayList<>(List.of(backing()));
-        addNumber(words, Answer.ORDER, /* usual= */ "0");
+        addNumber(words, RunOutcome.ORDER, /* usual= */ "0");
         addFlag(words, "dirty", "PG_dirty");
         addFlag(words, "mte-tagged", "tagged");
         // A mapcount is only worth printing if the page is mapped more than once.
@@ -70,7 +70,7 @@ record PageCells(Answer outcome, int call, int page) {
     }
 
     private String backing() {
-        if (value("swapbacked").equals(Answer.NO)) {
+        if (value("swapbacked").equals(RunOutcome.NO)) {
             return "lazyfree";
         }
         if (isYes("swapcache")) {
@@ -84,9 +84,9 @@ record PageCells(Answer outcome, int call, int page) {
 
     private String slot() {
         List<String> words = new ArrayList<>();
-        addNumber(words, Answer.SWAP_COUNT, /* usual= */ "0");
-        addFlag(words, Answer.SAVED_TAGS, "saved tags");
-        return words.isEmpty() ? Answer.NOTHING : String.join(", ", words);
+        addNumber(words, RunOutcome.SWAP_COUNT, /* usual= */ "0");
+        addFlag(words, RunOutcome.SAVED_TAGS, "saved tags");
+        return words.isEmpty() ? RunOutcome.NOTHING : String.join(", ", words);
     }
 
     /** Adds {@code word} if the fact is true, and {@code word?} if it is unknown. */
@@ -104,11 +104,11 @@ record PageCells(Answer outcome, int call, int page) {
     }
 
     private boolean isYes(String fact) {
-        return value(fact).equals(Answer.YES);
+        return value(fact).equals(RunOutcome.YES);
     }
 
     private boolean isUnknown(String fact) {
-        return value(fact).equals(Answer.UNKNOWN);
+        return value(fact).equals(RunOutcome.UNKNOWN);
     }
 
     private String value(String fact) {

@@ -42,7 +42,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
     public static final int DATA_VALUES = 16;
 
     /** The most pages of the model's file. */
-    public static final int MOST_OFFSETS = 1024;
+    public static final int MAX_FILE_PAGES = 1024;
 
     /**
      * The arguments that the plans support with every value. The plans ignore the arguments for races and injected
@@ -103,7 +103,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
      * Names the part of a call that the model never supports, such as {@code mmap map=private}. Returns null if the
      * model supports the call.
      */
-    public static @Nullable String lacking(Call call) {
+    public static @Nullable String unsupportedPartOf(Call call) {
         Plan plan = new CallPlans(FolioSizes.SMALL, List.of()).planOf(call);
         return plan instanceof Plans.Unsupported missing ? missing.feature() : null;
     }
@@ -128,8 +128,8 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
                 && Math.max(call.range().end(), call.destination().end()) > Va.MAX) {
             return unsupported("addresses from page " + Va.MAX + " on");
         }
-        if (call.get(Arg.OFF) >= MOST_OFFSETS) {
-            return unsupported("file offsets from page " + MOST_OFFSETS + " on");
+        if (call.get(Arg.OFF) >= MAX_FILE_PAGES) {
+            return unsupported("file offsets from page " + MAX_FILE_PAGES + " on");
         }
         PageRange range = PageRange.of(call);
         return accessPlan(call, range, new AccessPlans(call, range, sizes));

@@ -55,7 +55,7 @@ final class CgroupReclaimPlans {
      * @param microseconds for how much longer the call may try
      */
     static Plan reclaimAll(int requestedPages, int microseconds, FolioSizes sizes) {
-        int executorPages = sizes.smaller() ? EXECUTOR_PAGES_WITH_LARGE_FOLIOS : EXECUTOR_PAGES;
+        int executorPages = sizes.hasSmallerOrders() ? EXECUTOR_PAGES_WITH_LARGE_FOLIOS : EXECUTOR_PAGES;
         return withState(start -> {
             int testPages = start.folios().sum(folio -> folio.lock() == FolioLock.OFFLINE ? 0 : folio.pages());
             boolean mayEndEarly = requestedPages < testPages + executorPages || microseconds < MICROSECONDS_FOR_ALL_PAGES;

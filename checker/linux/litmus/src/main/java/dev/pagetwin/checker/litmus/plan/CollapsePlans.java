@@ -42,7 +42,7 @@ final class CollapsePlans {
      * does not tell Linux's reasons for a refusal apart.
      */
     static Plan collapse(PageRange range, FolioSizes sizes) {
-        int pmdOrder = sizes.pmd() ? sizes.order() : Bounds.MAX_ORDER;
+        int pmdOrder = sizes.hasPmdSize() ? sizes.largestOrder() : Bounds.MAX_ORDER;
         int end = range.va().index() + range.len();
         List<Va> pmdStarts = range.pages().stream()
                 .filter(va -> Bounds.aligned(va.index(), pmdOrder, end))

@@ -132,14 +132,14 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
      */
     private Plan readOfEmptyPte() {
         return sequence(
-                when(m -> sizes.pmd() && isInEmptyPmd(m), recordModelLimit(PlanLimit.HUGE_ZERO_PAGE)),
+                when(m -> sizes.hasPmdSize() && isInEmptyPmd(m), recordModelLimit(PlanLimit.HUGE_ZERO_PAGE)),
                 runOp(new ZeroPage.Fault(mm, va)));
     }
 
     /** Whether the PMD-sized range around the address lies in one VMA and has no PTEs. */
     private boolean isInEmptyPmd(Machine m) {
-        Va first = FolioSizes.alignDown(va, sizes.order());
-        int pmdPages = 1 << sizes.order();
+        Va first = FolioSizes.alignDown(va, sizes.largestOrder());
+        int pmdPages = 1 << sizes.largestOrder();
         Vma vma = m.mm(mm).vmas().at(va);
         if (!m.bounds().inRange(first, pmdPages)) {
             return false;
@@ -165,12 +165,12 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
             Plan failAndFallBack = sequence(runOp(new Large.Fault(mm, start, order, Allocation.FAILED)), ifPossible(small));
             return orInjectedFailure(allocate, failAndFallBack);
         });
-        Va pmdStart = FolioSizes.alignDown(va, sizes.order());
+        Va pmdStart = FolioSizes.alignDown(va, sizes.largestOrder());
         // Allocate a THP. After an injected failure, fall back to a large folio, and then to a small page.
         Plan huge = orInjectedFailure(
-                Allocation.withFreeFolio(sizes.order(), page -> new Pmd.Fault(mm, pmdStart, page)),
+                Allocation.withFreeFolio(sizes.largestOrder(), page -> new Pmd.Fault(mm, pmdStart, page)),
                 sequence(runOp(new Pmd.Fault(mm, pmdStart, Allocation.FAILED)), firstThatCanRun(large, small, DO_NOTHING)));
-        return prefer(sizes.pmd() ? huge : CANNOT_RUN, large, small);
+        return prefer(sizes.hasPmdSize() ? huge : CANNOT_RUN, large, small);
     }
 
     /** A write to a read-only page reuses it if possible. Otherwise a PMD mapping is split, and a page is copied. */

@@ -13,11 +13,11 @@ import java.util.function.IntFunction;
 /**
  * The sizes of anonymous folios that are enabled.
  *
- * @param order the largest order, or 0
- * @param smaller whether the orders from 2 up to it are enabled too
- * @param pmd whether a PMD maps a folio of the largest order
+ * @param largestOrder the largest order, or 0
+ * @param hasSmallerOrders whether the orders from 2 up to it are enabled too
+ * @param hasPmdSize whether a PMD maps a folio of the largest order
  */
-public record FolioSizes(int order, boolean smaller, boolean pmd) {
+public record FolioSizes(int largestOrder, boolean hasSmallerOrders, boolean hasPmdSize) {
     /** No large folios. */
     public static final FolioSizes SMALL = new FolioSizes(0, /* smaller= */ false, /* pmd= */ false);
 
@@ -36,10 +36,10 @@ public record FolioSizes(int order, boolean smaller, boolean pmd) {
      */
     Plan largestOrderThatCanRun(IntFunction<Plan> plan) {
         List<Plan> plans = new ArrayList<>();
-        if (order > 0 && !pmd) {
-            plans.add(plan.apply(order));
+        if (largestOrder > 0 && !hasPmdSize) {
+            plans.add(plan.apply(largestOrder));
         }
-        for (int lower = order - 1; smaller && lower >= MIN_LARGE_ORDER; lower--) {
+        for (int lower = largestOrder - 1; hasSmallerOrders && lower >= MIN_LARGE_ORDER; lower--) {
             plans.add(plan.apply(lower));
         }
         return firstThatCanRun(plans.toArray(Plan[]::new));

@@ -7,8 +7,8 @@ import java.util.List;
  * The operations of the specification that a call of a litmus test still has to run. {@link CallPlans} gives the plan
  * of each call, and {@link Plans} has the combinators from which plans are built.
  *
- * <p>To run a plan, ask for its {@link #next}, pick one, apply that move's operation, and continue with the move's
- * {@link PlanMove#rest}. A plan is immutable, and looks at the machine anew before each operation, so another task may
+ * <p>To run a plan, ask for its {@link #nextMoves}, pick one, apply that move's operation, and continue with the move's
+ * {@link PlanMove#remainingPlan}. A plan is immutable, and looks at the machine anew before each operation, so another task may
  * change the machine in between.
  */
 @FunctionalInterface
@@ -17,5 +17,5 @@ public interface Plan {
      * Returns the possible next moves in this state. The list is empty if an operation that the plan needs is not
      * enabled.
      */
-    List<PlanMove> next(Machine m, Choosing kernel);
+    List<PlanMove> nextMoves(Machine m, KernelChoices kernel);
 }

@@ -13,22 +13,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param remarks what the call has shown since its last operation
  * @param op an enabled operation, or null if the call has ended or is waiting
- * @param rest the plan after the operation
+ * @param remainingPlan the plan after the operation
  */
-public record PlanMove(List<Remark> remarks, @Nullable Op op, Plan rest) {
+public record PlanMove(List<Remark> remarks, @Nullable Op op, Plan remainingPlan) {
     /** Whether the call cannot go on until another task releases a lock. */
-    public boolean waits() {
-        return op == null && rest == WAIT;
+    public boolean isWaiting() {
+        return op == null && remainingPlan == WAIT;
     }
 
     /** Whether the call has come to something that the model cannot express. */
-    public boolean leavesModel() {
+    public boolean isUnsupported() {
         return remarks.stream().anyMatch(remark -> remark.kind() == Remark.Kind.LACKS);
     }
 
     /** Whether this part of a plan is complete, so that the next part begins. */
     boolean completesPart() {
-        return op == null && rest == DO_NOTHING;
+        return op == null && remainingPlan == DO_NOTHING;
     }
 
     /** Returns this move with earlier remarks put in front of its own. */
@@ -38,6 +38,6 @@ public record PlanMove(List<Remark> remarks, @Nullable Op op, Plan rest) {
         }
         List<Remark> joined = new ArrayList<>(earlier);
         joined.addAll(remarks);
-        return new PlanMove(joined, op, rest);
+        return new PlanMove(joined, op, remainingPlan);
     }
 }

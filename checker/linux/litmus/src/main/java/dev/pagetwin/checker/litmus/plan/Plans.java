@@ -47,7 +47,7 @@ final class Plans {
         END_OF_CALL;
 
         @Override
-        public List<PlanMove> next(Machine m, Choosing kernel) {
+        public List<PlanMove> nextMoves(Machine m, KernelChoices kernel) {
             return List.of(new PlanMove(List.of(), /* op= */ null, this));
         }
     }
@@ -55,7 +55,7 @@ final class Plans {
     /** The plan that {@link #unsupported} returns. A record, so that callers can recognise it and read the feature. */
     record Unsupported(String feature) implements Plan {
         @Override
-        public List<PlanMove> next(Machine m, Choosing kernel) {
+        public List<PlanMove> nextMoves(Machine m, KernelChoices kernel) {
             return List.of(new PlanMove(List.of(new Remark(Remark.Kind.LACKS, feature)), /* op= */ null, NoOperation.END_OF_CALL));
         }
     }
@@ -72,9 +72,9 @@ final class Plans {
         return (m, kernel) -> {
             Rejection rejection = op.guard(m);
             if (rejection != null) {
-                return LOCK_IS_HELD.contains(rejection) ? WAIT.next(m, kernel) : List.of();
+                return LOCK_IS_HELD.contains(rejection) ? WAIT.nextMoves(m, kernel) : List.of();
             }
-            return kernel.takes(op) ? List.of(new PlanMove(List.of(), op, DO_NOTHING)) : List.of();
+            return kernel.hasOperation(op) ? List.of(new PlanMove(List.of(), op, DO_NOTHING)) : List.of();
         };
     }
 
@@ -85,7 +85,7 @@ final class Plans {
     /** Runs {@code plan}. If the test injects allocation failures, {@code failure} is explored too. */
     static Plan orInjectedFailure(Plan plan, Plan failure) {
         Plan injecting = either(plan, sequence(report(Remark.Kind.INJECTED, ""), failure));
-        return (m, kernel) -> (kernel.injectsFailure() ? injecting : plan).next(m, kernel);
+        return (m, kernel) -> (kernel.injectsFailure() ? injecting : plan).nextMoves(m, kernel);
     }
 
     // ---- control
@@ -100,7 +100,7 @@ final class Plans {
     static Plan firstThatCanRun(Plan... plans) {
         return (m, kernel) -> {
             for (Plan plan : plans) {
-                List<PlanMove> moves = plan.next(m, kernel);
+                List<PlanMove> moves = plan.nextMoves(m, kernel);
                 if (!moves.isEmpty()) {
                     return moves;
                 }
@@ -116,12 +116,12 @@ final class Plans {
 
     /** Builds a plan lazily, from the state that the machine has when this point is reached. */
     static Plan withState(Function<Machine, Plan> plan) {
-        return (m, kernel) -> plan.apply(m).next(m, kernel);
+        return (m, kernel) -> plan.apply(m).nextMoves(m, kernel);
     }
 
     /** Like {@link #withState}, for a plan that also depends on the kernel under test or on the history of the run. */
-    static Plan withStateAndKernel(BiFunction<Machine, Choosing, Plan> plan) {
-        return (m, kernel) -> plan.apply(m, kernel).next(m, kernel);
+    static Plan withStateAndKernel(BiFunction<Machine, KernelChoices, Plan> plan) {
+        return (m, kernel) -> plan.apply(m, kernel).nextMoves(m, kernel);
     }
 
     /** Runs the plan if the test holds when this point is reached, and otherwise does nothing. */
@@ -157,7 +157,7 @@ final class Plans {
         return (m, kernel) -> {
             List<PlanMove> moves = new ArrayList<>();
             for (Plan plan : plans) {
-                moves.addAll(plan.next(m, kernel));
+                moves.addAll(plan.nextMoves(m, kernel));
             }
             return moves;
         };
@@ -170,15 +170,15 @@ final class Plans {
      */
     static Plan hiddenChoice(Object state, List<Plan> plans) {
         return (m, kernel) ->
-                either(kernel.hiddenChoice(state, plans).toArray(Plan[]::new)).next(m, kernel);
+                either(kernel.hiddenChoice(state, plans).toArray(Plan[]::new)).nextMoves(m, kernel);
     }
 
     /**
      * A choice that is up to the kernel's policy. The usual policy runs the first plan that can run. A check that
-     * allows every policy ({@link Choosing#triesEveryPolicy}) explores all of the plans.
+     * allows every policy ({@link KernelChoices#triesEveryPolicy}) explores all of the plans.
      */
     static Plan prefer(Plan... plans) {
-        return (m, kernel) -> (kernel.triesEveryPolicy() ? either(plans) : firstThatCanRun(plans)).next(m, kernel);
+        return (m, kernel) -> (kernel.triesEveryPolicy() ? either(plans) : firstThatCanRun(plans)).nextMoves(m, kernel);
     }
 
     /** The usual policy runs the plan if possible. Another policy may leave it out. */
@@ -200,9 +200,9 @@ final class Plans {
     static Plan onLinux612Or73(Plan onLinux612, Plan onLinux73) {
         return (m, kernel) -> {
             if (kernel.triesEveryPolicy()) {
-                return either(onLinux612, onLinux73).next(m, kernel);
+                return either(onLinux612, onLinux73).nextMoves(m, kernel);
             }
-            return (kernel.isRecent() ? onLinux73 : onLinux612).next(m, kernel);
+            return (kernel.followsLinux73() ? onLinux73 : onLinux612).nextMoves(m, kernel);
         };
     }
 

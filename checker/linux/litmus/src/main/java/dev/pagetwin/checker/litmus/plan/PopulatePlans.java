@@ -92,7 +92,7 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
         Plan onSmallZeroPage = onLinux612Or73(endCallWith("EIO"), endCallWith("ENOTRECOVERABLE"));
         // The huge zero page gives EIO on both releases. The model cannot tell the huge zero page from the small zero
         // page, so with THP either result is possible.
-        Plan onZeroPage = sizes.pmd() ? either(onSmallZeroPage, endCallWith("EIO")) : onSmallZeroPage;
+        Plan onZeroPage = sizes.hasPmdSize() ? either(onSmallZeroPage, endCallWith("EIO")) : onSmallZeroPage;
         Plan offline = withState(m -> {
             Pfn page = m.mm(range.mm()).page(range.va());
             // After the read fault, an address without a page of its own maps the zero page.

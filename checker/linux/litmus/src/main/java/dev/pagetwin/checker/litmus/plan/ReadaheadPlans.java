@@ -38,16 +38,16 @@ record ReadaheadPlans(MmId mm, Va va) {
         return withStateAndKernel(this::readNeighbours);
     }
 
-    private Plan readNeighbours(Machine m, Choosing kernel) {
+    private Plan readNeighbours(Machine m, KernelChoices kernel) {
         boolean isSynchronous = m.bounds().profile().device() == Profile.Device.SYNC;
         // On a synchronous device, readahead changes later anonymous faults: they no longer bypass the swap cache.
         boolean changesFaults =
                 isSynchronous && m.mms().any(space -> space.ptes().any(Pte.Swap.class::isInstance));
         PlanLimit limit = changesFaults ? PlanLimit.WIDE_READAHEAD_FROM_RAM : PlanLimit.WIDE_READAHEAD;
         // Linux 7.3 reads nothing ahead from a synchronous device.
-        boolean hasNoReadahead = isSynchronous && kernel.isRecent();
+        boolean hasNoReadahead = isSynchronous && kernel.followsLinux73();
         // Once the run has met the limit, the facts that readahead affects are unknown anyway.
-        if (hasNoReadahead || kernel.hasMet(limit)) {
+        if (hasNoReadahead || kernel.hasMetLimit(limit)) {
             return DO_NOTHING;
         }
         boolean isShmem = m.offset(mm, va) != null;

@@ -20,7 +20,7 @@ record Sequence(Plan current, Plan[] parts, int nextPart) implements Plan {
      * that completes without an operation may still have made remarks, which are carried over to the next part.
      */
     @Override
-    public List<PlanMove> next(Machine m, Choosing kernel) {
+    public List<PlanMove> nextMoves(Machine m, KernelChoices kernel) {
         List<PlanMove> moves = new ArrayList<>();
         // For each distinct branch that reaches the running part, the remarks that the branch has made so far.
         List<List<Remark>> remarksByBranch = List.of(List.of());
@@ -28,14 +28,14 @@ record Sequence(Plan current, Plan[] parts, int nextPart) implements Plan {
             Plan running = following == nextPart ? current : parts[following - 1];
             boolean isLastPart = following == parts.length;
             List<List<Remark>> remarksForFollowingPart = new ArrayList<>();
-            for (PlanMove moveOfPart : running.next(m, kernel)) {
+            for (PlanMove moveOfPart : running.nextMoves(m, kernel)) {
                 for (List<Remark> earlier : remarksByBranch) {
                     PlanMove move = moveOfPart.withEarlierRemarks(earlier);
                     boolean waitsOrEndsCall = move.op() == null && !move.completesPart();
                     if (isLastPart || waitsOrEndsCall) {
                         moves.add(move);
                     } else if (move.op() != null) {
-                        moves.add(new PlanMove(move.remarks(), move.op(), new Sequence(move.rest(), parts, following)));
+                        moves.add(new PlanMove(move.remarks(), move.op(), new Sequence(move.remainingPlan(), parts, following)));
                     } else if (!remarksForFollowingPart.contains(move.remarks())) {
                         remarksForFollowingPart.add(move.remarks());
                     }

@@ -102,14 +102,14 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
         Plan small = prefer(readPage(slot, /* bypass= */ true), readPage(slot, /* bypass= */ false));
         Plan large = prefer(readLarge(slot, /* bypass= */ true), readLarge(slot, /* bypass= */ false));
         // The order of the smallest large folio that is enabled.
-        int order = sizes.smaller() ? FolioSizes.MIN_LARGE_ORDER : sizes.order();
+        int order = sizes.hasSmallerOrders() ? FolioSizes.MIN_LARGE_ORDER : sizes.largestOrder();
         if (!couldReadSmallPagesAsFolio(m, order)) {
             return prefer(large, small);
         }
         int smallPagesInSwap = m.mm(mm)
                 .ptes()
                 .count(pte -> pte instanceof Pte.Swap entry && Allocation.isSlotForSmallFolios(m, entry.slot()));
-        boolean hasOneLargeSize = order == sizes.order();
+        boolean hasOneLargeSize = order == sizes.largestOrder();
         int folioPages = 1 << order;
         boolean hasFewChoices = hasOneLargeSize && smallPagesInSwap <= MAX_FOLIOS_READ_BOTH_WAYS * folioPages;
         boolean isAligned = slot.index() % folioPages == va.index() % folioPages;
@@ -145,7 +145,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
         Va start = FolioSizes.alignDown(va, order);
         // No large read is possible without large folios, at the size of a PMD, from an asynchronous device, or past
         // the end of the address space.
-        boolean isReadableOrder = sizes.order() != 0 && order != Bounds.MAX_ORDER;
+        boolean isReadableOrder = sizes.largestOrder() != 0 && order != Bounds.MAX_ORDER;
         if (!isReadableOrder || !isSynchronousDevice(m) || !m.bounds().inRange(start, 1 << order)) {
             return false;
         }

@@ -5,23 +5,23 @@ import dev.pagetwin.spec.preset.LinuxRelease;
 import java.util.function.Predicate;
 
 /**
- * The simplest {@link Choosing}: each call does what it asks for, and no allocation fails.
+ * The simplest {@link KernelChoices}: each call does what it asks for, and no allocation fails.
  *
  * @param isLinux73 whether the policy is that of Linux 7.3, and not that of 6.12
  */
-public record UsualChoices(Predicate<Op> kernelHasOperation, boolean isLinux73) implements Choosing {
+public record UsualChoices(Predicate<Op> kernelHasOperation, boolean isLinux73) implements KernelChoices {
     /** The operations and the policy of a release. */
     public static UsualChoices of(LinuxRelease release) {
         return new UsualChoices(release::takes, release == LinuxRelease.LINUX_7_3);
     }
 
     @Override
-    public boolean takes(Op op) {
+    public boolean hasOperation(Op op) {
         return kernelHasOperation.test(op);
     }
 
     @Override
-    public boolean isRecent() {
+    public boolean followsLinux73() {
         return isLinux73;
     }
 

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.litmus.run;
 
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.plan.ReclaimPlans;
 import dev.pagetwin.checker.litmus.plan.Remark;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -58,7 +58,7 @@ final class CallFacts {
     /** Translates the model's page data back into the bytes that the test has written. */
     private final DataValues data;
 
-    private final Answer.Facts facts = new Answer.Facts();
+    private final RunOutcome.Facts facts = new RunOutcome.Facts();
     /** The value of each counter that the call has changed, by name. */
     private final Map<String, Integer> counters = new HashMap<>();
     /** The counters whose value in Linux the model cannot tell for this call. */
@@ -90,7 +90,7 @@ final class CallFacts {
     void add(Remark remark) {
         switch (remark.kind()) {
             case RESULT -> result = remark.value();
-            case SIGNAL -> addFact(Answer.SIGNAL, remark.value(), /* isInSwap= */ false);
+            case SIGNAL -> addFact(RunOutcome.SIGNAL, remark.value(), /* isInSwap= */ false);
             case TAG -> addFact("tag", remark.value(), /* isInSwap= */ false);
             case DATA -> {
                 // The values arrive page by page, and within a page granule by granule.
@@ -131,7 +131,7 @@ final class CallFacts {
                 continue;
             }
             String value = limits.valueOf(name, measure(name), /* isInSwap= */ false);
-            if (value.equals(Answer.UNKNOWN)) {
+            if (value.equals(RunOutcome.UNKNOWN)) {
                 unknownCounters.add(name);
             }
         }
@@ -203,13 +203,13 @@ final class CallFacts {
 
     /** Adds the facts of each page of an {@code observe} call. */
     void observe(PageFacts pages) {
-        List<String> names = Answer.names(call).stream()
-                .filter(name -> !name.equals(Answer.RESULT))
+        List<String> names = RunOutcome.factNamesShownBy(call).stream()
+                .filter(name -> !name.equals(RunOutcome.RESULT))
                 .toList();
         for (int i = 0; i < call.len(); i++) {
             Va va = Va.of(call.va() + i);
             Map<String, String> page = pages.of(va);
-            names.forEach(name -> addFact(name, page.getOrDefault(name, Answer.UNKNOWN), pages.isInSwap(va)));
+            names.forEach(name -> addFact(name, page.getOrDefault(name, RunOutcome.UNKNOWN), pages.isInSwap(va)));
         }
     }
 
@@ -218,20 +218,20 @@ final class CallFacts {
         return counters.containsKey(counter);
     }
 
-    /** The value of a counter, or {@link Answer#UNKNOWN} if the model cannot tell it. */
+    /** The value of a counter, or {@link RunOutcome#UNKNOWN} if the model cannot tell it. */
     String measure(String name) {
         return isCounted(name) && !unknownCounters.contains(name)
                 ? counters.getOrDefault(name, 0).toString()
-                : Answer.UNKNOWN;
+                : RunOutcome.UNKNOWN;
     }
 
     /** The facts that this type of call always shows, as it does on a kernel. Counters are not among them. */
     Map<String, List<String>> shown() {
         Map<String, List<String>> shown = new LinkedHashMap<>();
-        shown.put(Answer.RESULT, List.of(result));
+        shown.put(RunOutcome.RESULT, List.of(result));
         shown.putAll(facts.collapsed());
         // Answer.names() lists the facts of this type of call.
-        shown.keySet().retainAll(Set.copyOf(Answer.names(call)));
+        shown.keySet().retainAll(Set.copyOf(RunOutcome.factNamesShownBy(call)));
         return shown;
     }
 }

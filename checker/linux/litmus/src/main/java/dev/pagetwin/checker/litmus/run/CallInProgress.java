@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.litmus.run;
 
 import dev.pagetwin.checker.litmus.plan.CallPlans;
-import dev.pagetwin.checker.litmus.plan.Choosing;
+import dev.pagetwin.checker.litmus.plan.KernelChoices;
 import dev.pagetwin.checker.litmus.plan.FolioSizes;
 import dev.pagetwin.checker.litmus.plan.Plan;
 import dev.pagetwin.checker.litmus.plan.PlanMove;
@@ -25,11 +25,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * use this class.
  */
 public final class CallInProgress {
-    private final Choosing choosing;
+    private final KernelChoices choosing;
     private final List<Op> steps = new ArrayList<>();
     private Plan rest;
 
-    public CallInProgress(Plan plan, Choosing choosing) {
+    public CallInProgress(Plan plan, KernelChoices choosing) {
         this.rest = plan;
         this.choosing = choosing;
     }
@@ -37,14 +37,14 @@ public final class CallInProgress {
     /**
      * A call on a machine that was not set up by a litmus test. Its faults take folios of the machine's largest size.
      */
-    public static CallInProgress on(Bounds bounds, Call call, Choosing choosing) {
+    public static CallInProgress on(Bounds bounds, Call call, KernelChoices choosing) {
         FolioSizes sizes = new FolioSizes(bounds.order(), /* smaller= */ false, /* pmd= */ false);
         return new CallInProgress(new CallPlans(sizes, /* shownGranules= */ List.of(0)).of(call), choosing);
     }
 
     /** The ways to go on from a state. There is none if the call waits, or one of its steps is not possible. */
     public List<PlanMove> moves(Machine m) {
-        return rest.next(m, choosing).stream().filter(move -> !move.waits()).toList();
+        return rest.nextMoves(m, choosing).stream().filter(move -> !move.isWaiting()).toList();
     }
 
     /** Makes one of the {@link #moves} in a run. */
@@ -67,7 +67,7 @@ public final class CallInProgress {
 
     /** Moves the plan past a move, and returns the move's operation, if any. Does not run that operation. */
     private @Nullable Op advance(PlanMove move) {
-        rest = move.rest();
+        rest = move.remainingPlan();
         Op op = move.op();
         if (op != null) {
             steps.add(op);
@@ -105,7 +105,7 @@ public final class CallInProgress {
         Machine state = start;
         while (state != null) {
             PlanMove move = moves(state).stream().findFirst().orElse(null);
-            if (move == null || move.op() == null || move.leavesModel()) {
+            if (move == null || move.op() == null || move.isUnsupported()) {
                 return move;
             }
             state = stateAfter.apply(move, state);

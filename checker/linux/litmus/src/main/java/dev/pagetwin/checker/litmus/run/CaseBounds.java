@@ -57,7 +57,7 @@ final class CaseBounds {
         int order;
 
         Demand(Program program) {
-            order = FolioSizes.of(program.setup()).order();
+            order = FolioSizes.of(program.setup()).largestOrder();
             for (Call call : program.calls()) {
                 processes = Math.max(processes, 1 + Math.max(call.mm(), call.get(Arg.CHILD)));
                 granules = Math.max(granules, call.get(Arg.GRANULE) + call.get(Arg.GRANULES));
@@ -73,7 +73,7 @@ final class CaseBounds {
                     // With dontunmap the source stays mapped, so the whole length is new. Otherwise only the growth is.
                     case MREMAP -> mappedPages += call.has(Arg.DONTUNMAP) ? call.len() : call.get(Arg.GROW);
                     case SOFT_OFFLINE, PIN -> spareFolios++;
-                    case THP -> order = Math.max(order, FolioSizes.of(call).order());
+                    case THP -> order = Math.max(order, FolioSizes.of(call).largestOrder());
                     // Only a range of at least a PMD's size can be collapsed into a THP.
                     case COLLAPSE -> order = Math.max(order, call.len() >= PMD_PAGES ? Bounds.MAX_ORDER : 0);
                     default -> {}
@@ -118,7 +118,7 @@ final class CaseBounds {
         Demand demand = new Demand(program);
         int order = demand.order;
         int framesPerNode = framesPerNode(demand);
-        if (demand.mappedPages > framesPerNode || demand.filePages > CallPlans.MOST_OFFSETS) {
+        if (demand.mappedPages > framesPerNode || demand.filePages > CallPlans.MAX_FILE_PAGES) {
             throw new ModelLacks("room for " + Math.max(demand.filePages, demand.mappedPages) + " pages");
         }
         int addresses = Math.min(Va.MAX, demand.addresses + temporaryPages(program, order));

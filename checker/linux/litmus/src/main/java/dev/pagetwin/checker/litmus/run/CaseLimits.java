@@ -14,7 +14,7 @@ import java.util.Set;
 
 /**
  * Rejects a case of a litmus test that the model cannot run, before any run starts. It checks the settings, and
- * combinations of calls. {@link CallPlans#lacking} checks each single call.
+ * combinations of calls. {@link CallPlans#unsupportedPartOf} checks each single call.
  */
 final class CaseLimits {
     /**
@@ -38,13 +38,13 @@ final class CaseLimits {
         require(setup.get(Arg.ORDER) <= Bounds.MAX_ORDER, setup, Arg.ORDER, "");
         for (int i = 0; i < program.calls().size(); i++) {
             Call call = program.calls().get(i);
-            String lacking = CallPlans.lacking(call);
+            String lacking = CallPlans.unsupportedPartOf(call);
             if (lacking != null) {
                 throw new ModelLacks(lacking);
             }
             require(call.get(Arg.ORDER) <= Bounds.MAX_ORDER, call, Arg.ORDER, "");
-            require(!call.has(Arg.FAIL_NTH) || i == testCase.injected(), call, Arg.FAIL_NTH, "; write fail-nth=*");
-            require(!call.has(Arg.DELAY) || i == testCase.preempted(), call, Arg.DELAY, "; write delay=*");
+            require(!call.has(Arg.FAIL_NTH) || i == testCase.sweptFailureCall(), call, Arg.FAIL_NTH, "; write fail-nth=*");
+            require(!call.has(Arg.DELAY) || i == testCase.sweptDelayCall(), call, Arg.DELAY, "; write delay=*");
         }
         for (Step step : program.steps()) {
             checkExit(step.calls());

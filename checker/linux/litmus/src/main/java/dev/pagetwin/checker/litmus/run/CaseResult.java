@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.litmus.run;
 
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.model.cex.shrink.SizedRun;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.spec.Bounds;
@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record CaseResult(
         @Nullable String skipReason,
-        Map<Answer, Runs> outcomes,
+        Map<RunOutcome, Runs> outcomes,
         Map<ModelLimit, Set<String>> limits,
         List<FailedRun> failures,
         int failedRuns,

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.litmus.run;
 
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.plan.PlanMove;
@@ -116,7 +116,7 @@ final class CaseRun {
     }
 
     /** Makes all calls, and returns the outcome. The outcome means nothing if the design has failed on the way. */
-    Answer makeCalls() throws ModelLacks {
+    RunOutcome makeCalls() throws ModelLacks {
         int first = 0;
         while (first < calls.size()) {
             // A call with race=N races with the next N calls.
@@ -144,8 +144,8 @@ final class CaseRun {
     }
 
     /** The outcome so far: the facts that the calls have shown, and the counters and costs that the test asks for. */
-    private Answer outcome() {
-        Answer shown = new Answer(facts.stream().map(CallFacts::shown).toList());
+    private RunOutcome outcome() {
+        RunOutcome shown = new RunOutcome(facts.stream().map(CallFacts::shown).toList());
         // The lambda supplies each counter or cost that the test names, from the call that it belongs to.
         return testCase.facts()
                 .outcomeOf(shown, (measure, fact) -> facts.get(fact.call()).measure(fact.name()));
@@ -205,7 +205,7 @@ final class CaseRun {
         List<PlanMove> moves = new ArrayList<>();
         if (!task.isDone()) {
             // Only the call with fail-nth=* may get an injected failure, and only one.
-            releaseChoice.allowFailure(task.call == testCase.injected() && !hasInjected);
+            releaseChoice.allowFailure(task.call == testCase.sweptFailureCall() && !hasInjected);
             moves.addAll(callOf(task).moves(run.machine()));
         }
         return moves;

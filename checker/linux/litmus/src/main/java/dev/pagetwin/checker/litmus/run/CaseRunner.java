@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.litmus.run;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.cex.shrink.SizedRun;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -58,7 +58,7 @@ public final class CaseRunner {
      * names of the facts that it has made unknown.
      */
     private static final class Findings {
-        final Map<Answer, CaseResult.Runs> outcomes = new LinkedHashMap<>();
+        final Map<RunOutcome, CaseResult.Runs> outcomes = new LinkedHashMap<>();
         final Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
         final Map<ModelLimit, Set<String>> limits = new LinkedHashMap<>();
         int failedRuns;
@@ -68,7 +68,7 @@ public final class CaseRunner {
             failures.putIfAbsent(run.divergence().brief(), run);
         }
 
-        void addOutcome(Answer outcome, SizedRun steps, CaseRun run) {
+        void addOutcome(RunOutcome outcome, SizedRun steps, CaseRun run) {
             outcomes.merge(outcome, new CaseResult.Runs(/* count= */ 1, steps, run.release()), CaseResult.Runs::plus);
             run.limits()
                     .forEach((limit, facts) -> limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>())
@@ -121,9 +121,9 @@ public final class CaseRunner {
             return new SizedRun(
                     result.failures().get(0).bounds(), result.failures().get(0).ops());
         }
-        for (Map.Entry<Answer, CaseResult.Runs> runs : result.outcomes().entrySet()) {
+        for (Map.Entry<RunOutcome, CaseResult.Runs> runs : result.outcomes().entrySet()) {
             // asWritten() renumbers the outcome's calls as in the test's file. witness() is a run with that outcome.
-            if (!test.rulesOut(testCase, testCase.choice().asWritten(runs.getKey()))) {
+            if (!test.breaksAssumption(testCase, testCase.anyChoice().renumberedAsInFile(runs.getKey()))) {
                 return runs.getValue().witness();
             }
         }
@@ -143,7 +143,7 @@ public final class CaseRunner {
         for (int started = 0; (started < LEAST_RUNS || work < mostWork) && decisions.startNextRun(); started++) {
             LiveRun run = boot(bounds);
             CaseRun caseRun = new CaseRun(testCase, run, decisions, effects, data);
-            Answer outcome;
+            RunOutcome outcome;
             List<Op> stepsOfCalls;
             try {
                 outcome = caseRun.makeCalls();
@@ -166,7 +166,7 @@ public final class CaseRunner {
             work += (1L + run.ops().size()) * (BASE_WORK + ModelSize.entries(bounds));
         }
         // The notes name the test's settings that have had no effect in any run.
-        List<String> notes = findings.outcomes.isEmpty() ? List.of() : effects.notes(testCase.injected());
+        List<String> notes = findings.outcomes.isEmpty() ? List.of() : effects.notes(testCase.sweptFailureCall());
         return new CaseResult(
                 /* skipReason= */ null,
                 findings.outcomes,

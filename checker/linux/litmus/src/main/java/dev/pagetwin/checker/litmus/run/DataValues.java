@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.litmus.run;
 
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.plan.CallPlans;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -84,12 +84,12 @@ final class DataValues {
     }
 
     /**
-     * Returns the byte that a test reads from a granule, or {@link Answer#UNKNOWN}.
+     * Returns the byte that a test reads from a granule, or {@link RunOutcome#UNKNOWN}.
      *
      * @param value the model's value of the page
      */
     String fact(String value, int va, int granule) {
-        if (value.equals(Answer.NOTHING)) {
+        if (value.equals(RunOutcome.NOTHING)) {
             return value;
         }
         // Only the byte 0 has the model value 0. A granule that no call writes is 0 too.
@@ -102,6 +102,6 @@ final class DataValues {
                 .toList();
         return candidates.size() == 1 && granuleRanges.size() == 1 && !variesByGranule
                 ? candidates.get(0).toString()
-                : Answer.UNKNOWN;
+                : RunOutcome.UNKNOWN;
     }
 }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.litmus.run;
 
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.plan.CallPlans;
 import dev.pagetwin.checker.litmus.plan.FolioSizes;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -67,7 +67,7 @@ final class GuestSettings {
         setup = program.setup();
         plans = new CallPlans(
                 FolioSizes.of(setup),
-                IntStream.of(Answer.writtenGranules(program)).boxed().toList());
+                IntStream.of(RunOutcome.writtenGranules(program)).boxed().toList());
         swapDevice = setup.get(Arg.SWAP);
         largeShmem = setup.has(Arg.ORDER);
     }
@@ -112,7 +112,7 @@ final class GuestSettings {
         }
         boolean fillsHole = op instanceof Fault || op instanceof ZeroPage.Fault || op instanceof Large.Fault;
         boolean hasRoomForThp = m.bounds().vas() >= (1 << Bounds.MAX_ORDER);
-        if (fillsHole && wantsHugePages && hasRoomForThp && !plans.sizes().pmd()) {
+        if (fillsHole && wantsHugePages && hasRoomForThp && !plans.sizes().hasPmdSize()) {
             throw new ModelLacks("THPs by madvise.hugepage; write setup order=pmd");
         }
         boolean allocatesLargeFolio = op instanceof Large.Fault

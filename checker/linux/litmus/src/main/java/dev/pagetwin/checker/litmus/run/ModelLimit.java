@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.litmus.run;
 
 import dev.pagetwin.checker.linux.common.host.Section;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -45,8 +45,8 @@ public record ModelLimit(
                 new HashSet<>(List.of(String.join(" ", section.values("facts")).split(" ")));
         // The word "observe" stands for all facts of a page.
         if (facts.remove("observe")) {
-            facts.addAll(Answer.names(Call.of(CallType.OBSERVE).with(Arg.VIEW, "each")));
-            facts.remove(Answer.RESULT);
+            facts.addAll(RunOutcome.factNamesShownBy(Call.of(CallType.OBSERVE).with(Arg.VIEW, "each")));
+            facts.remove(RunOutcome.RESULT);
         }
         return new ModelLimit(
                 section.heading(),

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.litmus.run;
 
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.plan.Allocation;
-import dev.pagetwin.checker.litmus.plan.Choosing;
+import dev.pagetwin.checker.litmus.plan.KernelChoices;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.swap.Willneed;
@@ -61,9 +61,9 @@ final class PageFacts {
     /** Whether any process has a locked VMA. The flags {@code mlocked} and {@code unevictable} are then unknown. */
     private final boolean hasMlocked;
     /** Says which release of Linux the run imitates. */
-    private final Choosing choosing;
+    private final KernelChoices choosing;
 
-    PageFacts(LiveRun run, MmId mm, HardwareDirtyBits dirtyBits, Choosing choosing) {
+    PageFacts(LiveRun run, MmId mm, HardwareDirtyBits dirtyBits, KernelChoices choosing) {
         this.choosing = choosing;
         this.dirtyBits = dirtyBits;
         this.m = run.machine();
@@ -75,7 +75,7 @@ final class PageFacts {
     /** The facts of one page, by name. */
     Map<String, String> of(Va va) {
         Map<String, String> facts = new HashMap<>();
-        ALWAYS_FALSE.forEach(name -> facts.put(name, Answer.NO));
+        ALWAYS_FALSE.forEach(name -> facts.put(name, RunOutcome.NO));
         Pte pte = m.mm(mm).ptes().get(va);
         Offset offset = m.offset(mm, va);
         Pfn page = m.mm(mm).page(va);
@@ -97,8 +97,8 @@ final class PageFacts {
         } else {
             addPhysicalPage(facts, page, /* isPrivate= */ offset == null);
         }
-        facts.put(Answer.SAVED_TAGS, flag(slot != null && m.tagStore().saved().has(slot)));
-        facts.put(Answer.SWAP_COUNT, Integer.toString(slot == null ? 0 : m.users(slot)));
+        facts.put(RunOutcome.SAVED_TAGS, flag(slot != null && m.tagStore().saved().has(slot)));
+        facts.put(RunOutcome.SWAP_COUNT, Integer.toString(slot == null ? 0 : m.users(slot)));
         return facts;
     }
 
@@ -121,10 +121,10 @@ final class PageFacts {
         facts.put("zero", flag(pte instanceof Pte.Zero));
         // "young" is known only without a present PTE.
         if (!present) {
-            facts.put("young", Answer.NO);
+            facts.put("young", RunOutcome.NO);
         } else if (dirtyBits.lacksSoftwareBit(m, mm, va)) {
             // In Linux, only the hardware has dirtied this PTE. The hardware does not set the software dirty bit.
-            facts.put("sw-dirty", Answer.NO);
+            facts.put("sw-dirty", RunOutcome.NO);
         }
     }
 
@@ -133,17 +133,17 @@ final class PageFacts {
         boolean pageIsExclusive = m.mappings(page) == 1;
         boolean headIsExclusive = m.mm(mm).pmdMapped(va) ? m.mappings(m.head(page)) == 1 : pageIsExclusive;
         // isRecent() is true for 7.3. Asking forces the run to pick a release, so ask only if the answer matters.
-        boolean goesByHead = pageIsExclusive != headIsExclusive && choosing.isRecent();
+        boolean goesByHead = pageIsExclusive != headIsExclusive && choosing.followsLinux73();
         return goesByHead ? headIsExclusive : pageIsExclusive;
     }
 
     /** The facts of an address that has no page frame of its own: it is empty, in swap, or maps the zero page. */
     private static void addNoPhysicalPage(Map<String, String> facts, boolean zeroPage) {
-        PAGE_FLAGS.forEach(name -> facts.put(name, Answer.NO));
+        PAGE_FLAGS.forEach(name -> facts.put(name, RunOutcome.NO));
         facts.put("resident", flag(zeroPage));
         facts.put("mapcount", "0");
-        facts.put("node", Answer.NOTHING);
-        facts.put(Answer.ORDER, zeroPage ? "0" : Answer.NOTHING);
+        facts.put("node", RunOutcome.NOTHING);
+        facts.put(RunOutcome.ORDER, zeroPage ? "0" : RunOutcome.NOTHING);
         if (zeroPage) {
             facts.remove("mte-tagged"); // unknown for the zero page
         }
@@ -161,18 +161,18 @@ final class PageFacts {
         facts.put("thp", flag(folio.large()));
         // /proc/kpageflags gives each page of a folio the flags of the first.
         facts.put("mte-tagged", flag(m.page(m.head(page)).tagged()));
-        facts.put("resident", Answer.YES);
+        facts.put("resident", RunOutcome.YES);
         facts.put("mapcount", Integer.toString(m.mappings(page)));
         facts.put("node", Integer.toString(Allocation.nodeOf(m, page)));
-        facts.put(Answer.ORDER, Integer.toString(folio.order()));
+        facts.put(RunOutcome.ORDER, Integer.toString(folio.order()));
         // For an unmapped private page, "anon" stays unknown. A folio in the swap cache is anonymous only if it was
         // mapped before, and the model does not remember that.
         if (!isPrivate || m.mappings(page) > 0) {
             facts.put("anon", flag(isPrivate));
         }
         if (!hasMlocked) {
-            facts.put("mlocked", Answer.NO);
-            facts.put("unevictable", Answer.NO);
+            facts.put("mlocked", RunOutcome.NO);
+            facts.put("unevictable", RunOutcome.NO);
         }
     }
 
@@ -181,6 +181,6 @@ final class PageFacts {
     }
 
     private static String flag(boolean value) {
-        return value ? Answer.YES : Answer.NO;
+        return value ? RunOutcome.YES : RunOutcome.NO;
     }
 }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.litmus.run;
 
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.CallMeasure;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import java.util.EnumSet;
@@ -49,7 +49,7 @@ final class ReachedLimits {
     }
 
     /**
-     * The value of a fact, or {@link Answer#UNKNOWN} if a limit touches it. Any limit may change a cost or a counter.
+     * The value of a fact, or {@link RunOutcome#UNKNOWN} if a limit touches it. Any limit may change a cost or a counter.
      *
      * @param isInSwap whether the fact is that of a page with a swap slot and no present PTE
      */
@@ -59,9 +59,9 @@ final class ReachedLimits {
             ModelLimit limit = ModelLimit.of(name);
             boolean touches = limit.facts().contains(fact) && (isInSwap || !limit.onlyInSwap());
             boolean mayBeDiscarded = metBeforeMadvFree.contains(name) && CONTENT.contains(fact);
-            if ((touches || mayBeDiscarded || CallMeasure.named(fact) != null) && !value.equals(Answer.UNKNOWN)) {
+            if ((touches || mayBeDiscarded || CallMeasure.named(fact) != null) && !value.equals(RunOutcome.UNKNOWN)) {
                 hidden.computeIfAbsent(limit, absent -> new LinkedHashSet<>()).add(fact);
-                known = Answer.UNKNOWN;
+                known = RunOutcome.UNKNOWN;
             }
         }
         return known;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.litmus.run;
 
-import dev.pagetwin.checker.litmus.plan.Choosing;
+import dev.pagetwin.checker.litmus.plan.KernelChoices;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -17,14 +17,14 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The {@link Choosing} of one run of a litmus test: it tells the plan of each call (the operations that Linux takes for
+ * The {@link KernelChoices} of one run of a litmus test: it tells the plan of each call (the operations that Linux takes for
  * it) how Linux 6.12 or 7.3 behaves by default.
  *
  * <p>The release is chosen lazily, at the first point where the two differ. That choice goes through {@link Decisions},
  * which schedules another run for the other release. In most tests the two releases never differ, so they need only one
  * run. This class also remembers the bits of history that plans ask for, and that the machine does not keep.
  */
-final class ReleaseChoice implements Choosing {
+final class ReleaseChoice implements KernelChoices {
     static final List<LinuxRelease> RELEASES = List.of(LinuxRelease.LINUX_6_12, LinuxRelease.LINUX_7_3);
 
     private final Decisions decisions;
@@ -136,7 +136,7 @@ final class ReleaseChoice implements Choosing {
 
     /** If both releases have the operation, no release needs to be chosen. */
     @Override
-    public boolean takes(Op op) {
+    public boolean hasOperation(Op op) {
         for (LinuxRelease release : RELEASES) {
             if (!release.takes(op)) {
                 return release().takes(op);
@@ -151,7 +151,7 @@ final class ReleaseChoice implements Choosing {
     }
 
     @Override
-    public boolean isRecent() {
+    public boolean followsLinux73() {
         return release() == LinuxRelease.LINUX_7_3;
     }
 
@@ -166,7 +166,7 @@ final class ReleaseChoice implements Choosing {
     }
 
     @Override
-    public boolean hasMet(PlanLimit limit) {
+    public boolean hasMetLimit(PlanLimit limit) {
         return limits.met().contains(limit);
     }
 

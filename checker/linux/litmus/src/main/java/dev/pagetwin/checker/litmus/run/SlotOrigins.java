@@ -39,8 +39,8 @@ final class SlotOrigins {
         if (m.bounds().profile().device() != Profile.Device.SYNC) {
             return false;
         }
-        int least = sizes.smaller() ? 1 : sizes.order();
-        for (int order = least; order <= sizes.order() && order < Bounds.MAX_ORDER; order++) {
+        int least = sizes.hasSmallerOrders() ? 1 : sizes.largestOrder();
+        for (int order = least; order <= sizes.largestOrder() && order < Bounds.MAX_ORDER; order++) {
             if (hasOnlySmallerLargeFolios(m, fault.mm(), Va.of(fault.va().index() >> order << order), order)) {
                 return true;
             }

@@ -94,12 +94,12 @@ public sealed interface LitmusEvidence {
         }
 
         /** Why the test is inconclusive, if the reason is not a limit of the model. Otherwise empty. */
-        Optional<String> obstacle() {
+        Optional<String> whyInconclusive() {
             if (interrupted) {
                 return Optional.of("interrupted");
             }
-            if (table.unanswered() > 0) {
-                return Optional.of("no outcome for " + Phrases.count(table.unanswered(), "case") + " of " + test());
+            if (table.countCasesWithoutOutcome() > 0) {
+                return Optional.of("no outcome for " + Phrases.count(table.countCasesWithoutOutcome(), "case") + " of " + test());
             }
             return messageOfFirstClaim(claim -> claim.isInconclusive() && !claim.isBeyondModel());
         }
@@ -108,7 +108,7 @@ public sealed interface LitmusEvidence {
          * Why a limit of pagetwin leaves the test inconclusive: a fact is unknown, or runs were left out. Otherwise
          * empty.
          */
-        Optional<String> unknown() {
+        Optional<String> whyBeyondModel() {
             return messageOfFirstClaim(TestResult::isBeyondModel).or(() -> Optional.ofNullable(limits.whyRunsWereLeftOut));
         }
 
@@ -121,14 +121,14 @@ public sealed interface LitmusEvidence {
             if (failedClaim().isPresent()) {
                 return counts() + "; a claim does not hold";
             }
-            return obstacle().or(this::unknown).orElseGet(this::conclusiveMessage);
+            return whyInconclusive().or(this::whyBeyondModel).orElseGet(this::conclusiveMessage);
         }
 
         /**
          * Whether the test is skipped because the model lacks a fact. A test whose claims all hold is not skipped: no
          * claim needs the missing fact then, and only a {@code show} line asks for it.
          */
-        boolean asksOnlyForLackedFacts() {
+        boolean isSkippedForMissingFact() {
             boolean claimsHold = openClaims.isEmpty()
                     && table.test().claims().stream().anyMatch(claim -> claim.kind() != Claim.Kind.ASSUME);
             return !limits.factsMissingFromModel.isEmpty() && !claimsHold;
@@ -136,7 +136,7 @@ public sealed interface LitmusEvidence {
 
         /** The message of a test that is neither failed nor inconclusive. */
         private String conclusiveMessage() {
-            if (asksOnlyForLackedFacts()) {
+            if (isSkippedForMissingFact()) {
                 return "the model lacks the fact " + String.join(", and ", limits.factsMissingFromModel) + " here";
             }
             StringJoiner message = new StringJoiner("; ").add(counts());
@@ -149,7 +149,7 @@ public sealed interface LitmusEvidence {
         }
 
         private String counts() {
-            return Phrases.count(table.examples().size(), "outcome") + " in " + Phrases.count(runs, "run") + " of "
+            return Phrases.count(table.firstProgramOfEachOutcome().size(), "outcome") + " in " + Phrases.count(runs, "run") + " of "
                     + Phrases.count(table.test().cases().size(), "case");
         }
 
@@ -184,8 +184,8 @@ public sealed interface LitmusEvidence {
         @Override
         public String message() {
             StringJoiner message = new StringJoiner("; ");
-            if (failure().isEmpty()) {
-                open().ifPresent(inconclusive -> message.add(inconclusive.message()));
+            if (firstFailure().isEmpty()) {
+                inconclusiveResult().ifPresent(inconclusive -> message.add(inconclusive.message()));
             }
             message.add(table.summary());
             headingsWhere(TestResult::isNewFailure).ifPresent(names -> message.add("it fails on " + names));
@@ -209,13 +209,13 @@ public sealed interface LitmusEvidence {
         public TestResult addDetails(TestResult result) {
             TestResult detailed =
                     result.withDetail(String.join("\n", table.lines())).withOutcomes(table.forReports());
-            return failure()
+            return firstFailure()
                     .map(column -> detailed.withSignature(column.signature()))
                     .orElse(detailed);
         }
 
         /** The result of an inconclusive column, preferably one that is not merely beyond the model. */
-        Optional<TestResult> open() {
+        Optional<TestResult> inconclusiveResult() {
             return results().stream()
                     .filter(TestResult::isInconclusive)
                     // False sorts before true.
@@ -223,7 +223,7 @@ public sealed interface LitmusEvidence {
         }
 
         /** The first failure among the results of the columns. */
-        Optional<TestResult> failure() {
+        Optional<TestResult> firstFailure() {
             return results().stream().filter(TestResult::isNewFailure).findFirst();
         }
     }

@@ -44,32 +44,32 @@ public final class LitmusVerdicts {
             when(
                             Outcomes.class,
                             "a case has no outcome, or a claim is inconclusive",
-                            test -> test.obstacle().isPresent())
+                            test -> test.whyInconclusive().isPresent())
                     .then(INCONCLUSIVE, "The question is still open."),
             when(
                             Outcomes.class,
                             "runs were left out, or a claim is beyond the model",
-                            test -> test.unknown().isPresent())
+                            test -> test.whyBeyondModel().isPresent())
                     .thenBeyondModel("The table may be incomplete."),
             when(
                             Outcomes.class,
                             "the model lacks a fact that a claim needs, or that a test without claims shows",
-                            Outcomes::asksOnlyForLackedFacts)
+                            Outcomes::isSkippedForMissingFact)
                     .then(SKIP, "A kernel may answer it."),
             otherwise(Outcomes.class).then(PASS, "No run has failed, and the claims hold."),
-            when(JointOutcomes.class, "a column fails", joint -> joint.failure().isPresent())
+            when(JointOutcomes.class, "a column fails", joint -> joint.firstFailure().isPresent())
                     .then(FAIL, "The table and its column count as one failure."),
             when(
                             JointOutcomes.class,
                             "a column is beyond the model",
-                            joint -> joint.open()
+                            joint -> joint.inconclusiveResult()
                                     .filter(TestResult::isBeyondModel)
                                     .isPresent())
                     .thenBeyondModel("The table may be incomplete."),
             when(
                             JointOutcomes.class,
                             "a column is inconclusive",
-                            joint -> joint.open().isPresent())
+                            joint -> joint.inconclusiveResult().isPresent())
                     .then(INCONCLUSIVE, "The question is still open there."),
             when(
                             JointOutcomes.class,

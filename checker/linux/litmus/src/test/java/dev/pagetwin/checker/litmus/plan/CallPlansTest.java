@@ -22,13 +22,13 @@ import org.junit.jupiter.api.Test;
 
 class CallPlansTest {
     private static final CallPlans PLANS = new CallPlans(FolioSizes.SMALL, List.of(0));
-    private static final Choosing EVERY_POLICY = Choosing.everyPolicy(op -> true);
+    private static final KernelChoices EVERY_POLICY = KernelChoices.everyPolicy(op -> true);
 
     private Machine machine = Machine.boot(new Bounds(3, 4, 8, 2, 2, 16, 16, Profile.DEFAULT).withOffsets(2));
 
     private PlanMove firstMove(Plan plan) {
-        return plan.next(machine, EVERY_POLICY).stream()
-                .filter(move -> !move.leavesModel())
+        return plan.nextMoves(machine, EVERY_POLICY).stream()
+                .filter(move -> !move.isUnsupported())
                 .findFirst()
                 .orElseThrow();
     }
@@ -44,7 +44,7 @@ class CallPlansTest {
         while (move.op() != null) {
             ops.add(move.op());
             machine = move.op().step(machine).machine();
-            move = firstMove(move.rest());
+            move = firstMove(move.remainingPlan());
         }
         return ops;
     }
@@ -88,7 +88,7 @@ class CallPlansTest {
     void policyMayPassAFolioOver() {
         Stream.of("mmap", "store data=1").forEach(this::make);
 
-        assertThat(PLANS.of(Call.parse("madvise.pageout")).next(machine, EVERY_POLICY))
+        assertThat(PLANS.of(Call.parse("madvise.pageout")).nextMoves(machine, EVERY_POLICY))
                 .extracting(PlanMove::op)
                 .containsExactly(new Reclaim.AddToSwap(Pfn.of(0), SlotId.of(0)), null);
     }
@@ -98,8 +98,8 @@ class CallPlansTest {
         Stream.of("mmap len=2", "store data=1").forEach(this::make);
         machine = new Munmap(MmId.of(0), Va.of(0), 2).step(machine).machine();
 
-        assertThat(PLANS.of(Call.parse("load va=1")).next(machine, EVERY_POLICY))
+        assertThat(PLANS.of(Call.parse("load va=1")).nextMoves(machine, EVERY_POLICY))
                 .singleElement()
-                .matches(PlanMove::waits);
+                .matches(PlanMove::isWaiting);
     }
 }

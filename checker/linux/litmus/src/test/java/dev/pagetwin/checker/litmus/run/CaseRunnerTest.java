@@ -162,7 +162,7 @@ class CaseRunnerTest {
         assertThat(result.failures()).isEmpty();
         assertThat(result.outcomes().keySet())
                 .extracting(outcome ->
-                        String.join(",", outcome.values(outcome.calls().size() - 1, fact)))
+                        String.join(",", outcome.values(outcome.factsByCall().size() - 1, fact)))
                 .containsOnly(values.split(" "));
     }
 

@@ -42,8 +42,8 @@ class CommittedLitmusTest {
             }
         }
         return tests.stream()
-                .filter(test -> !test.hasAny()
-                        && FolioSizes.of(test.cases().get(0).program().setup()).pmd() == withThp);
+                .filter(test -> !test.hasAnyLine()
+                        && FolioSizes.of(test.cases().get(0).program().setup()).hasPmdSize() == withThp);
     }
 
     @Test
@@ -77,8 +77,8 @@ class CommittedLitmusTest {
                     .noneMatch(fact -> fact.isUnknownIn(result.outcomes().keySet()));
             assertThat(test.claims())
                     .as(test.name())
-                    .allMatch(claim -> !claim.covers(testCase)
-                            || claim.holds(testCase, result.outcomes().keySet()));
+                    .allMatch(claim -> !claim.appliesTo(testCase)
+                            || claim.holdsFor(testCase, result.outcomes().keySet()));
         }
     }
 }

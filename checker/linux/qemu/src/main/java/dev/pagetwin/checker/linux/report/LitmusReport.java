@@ -36,13 +36,13 @@ public record LitmusReport(
         if (finished && table.tested().injectsFailures() && results.statistics().get(Counter.INJECTED) == 0) {
             summary.caveat("fail-nth injected no failure in a test");
         }
-        if (table.examples().stream().anyMatch(program -> program.uses(Arg.UNCHECKED))) {
+        if (table.firstProgramOfEachOutcome().stream().anyMatch(program -> program.uses(Arg.UNCHECKED))) {
             summary.caveat("some runs were unchecked");
         }
         if (!table.tested().unknownFacts().isEmpty()) {
             summary.caveat("some facts are unknown");
         }
-        if (table.base() != null && table.uncompared() > 0) {
+        if (table.base() != null && table.countUncomparedCases() > 0) {
             summary.caveat("some cases were not compared");
         }
     }
@@ -62,9 +62,9 @@ public record LitmusReport(
             base.unknownFacts().forEach(text -> lines.add("on the base, " + text));
             lines.addAll(base.results().indirectResultsThatDifferFrom(table.tested().results()));
         }
-        if (base != null && table.uncompared() > 0) {
+        if (base != null && table.countUncomparedCases() > 0) {
             base.results().describeRunsWithoutOutcome().forEach(text -> lines.add("on the base, " + text));
-            lines.add(Phrases.count(table.uncompared(), "case") + " not compared with the base: a run has no outcome,"
+            lines.add(Phrases.count(table.countUncomparedCases(), "case") + " not compared with the base: a run has no outcome,"
                     + " a delay or fail-nth is fixed, or what differs depends on the start time");
         }
         if (coverage != null) {

@@ -55,7 +55,7 @@ public record FailurePages(KernelRun run) {
         // A broken claim is no failure of an oracle, so make up a failure at its call for the table and the report.
         Finding finding = new Finding(
                 breaking.program(), Failure.of(Failure.Kind.WRONG_RESULT, breaking.call(), claim.message()));
-        StateTable table = read(finding, breaking.savedAfter());
+        StateTable table = read(finding, breaking.callsBeforeSnapshot());
         TestResult explained = withDifference(claim, finding, table);
         if (!run.context().html()) {
             return explained;

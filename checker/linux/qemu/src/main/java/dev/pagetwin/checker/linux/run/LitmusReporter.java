@@ -68,7 +68,7 @@ record LitmusReporter(
                 summary.add(claim);
             }
         }
-        boolean anyCaseWasCompared = table.uncompared() < test().cases().size();
+        boolean anyCaseWasCompared = table.countUncomparedCases() < test().cases().size();
         if (anyCaseWasCompared) {
             addComparison();
         }
@@ -158,7 +158,7 @@ record LitmusReporter(
     /** The kernel log of one run for each outcome. */
     private List<String> kernelLog() {
         List<Recording> recordings = new ArrayList<>();
-        for (Program example : table.examples()) {
+        for (Program example : table.firstProgramOfEachOutcome()) {
             if (run.context().stop().shouldStop()) {
                 return List.of();
             }
@@ -171,7 +171,7 @@ record LitmusReporter(
     private void addComparison() {
         UserTests.TreeContext tree = treeContext;
         boolean strict = tree != null && tree.kernels().noFunctionalChange();
-        String change = table.change();
+        String change = table.describeDifferences();
         List<TestResult> changes = new ArrayList<>();
         if (!change.isEmpty()) {
             changes.add(VerdictTable.judge(new BehaviourChange(
@@ -188,7 +188,7 @@ record LitmusReporter(
      * order. So the number of runs before a possible security bug would tell which call has it.
      */
     private boolean mustHideRunCounts() {
-        return test().hasAny() && triage.hasPossibleSecurityBug();
+        return test().hasAnyLine() && triage.hasPossibleSecurityBug();
     }
 
     private LitmusReport report() {

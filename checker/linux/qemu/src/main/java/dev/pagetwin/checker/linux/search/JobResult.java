@@ -7,7 +7,7 @@ import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.linux.search.state.State;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -107,7 +107,7 @@ public record JobResult(
      * A group of {@code count} runs of a litmus test with the same outcome, {@code answer}. The program and the code
      * come from the first run of the group.
      */
-    public record Answered(Program program, Answer answer, int count, Code code) {
+    public record Answered(Program program, RunOutcome answer, int count, Code code) {
         public Answered plus(int more) {
             return new Answered(program, answer, count + more, code);
         }

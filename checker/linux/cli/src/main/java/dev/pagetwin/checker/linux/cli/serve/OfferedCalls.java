@@ -60,7 +60,7 @@ final class OfferedCalls {
     }
 
     private static boolean isModelled(Call call) {
-        return CallPlans.lacking(call) == null;
+        return CallPlans.unsupportedPartOf(call) == null;
     }
 
     /** The forms of a call. The live page displays the first form, so the dull forms come last. */

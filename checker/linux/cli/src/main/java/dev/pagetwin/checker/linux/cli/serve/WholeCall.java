@@ -5,7 +5,7 @@ import dev.pagetwin.checker.cli.serve.Surroundings;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.litmus.plan.CallPlans;
-import dev.pagetwin.checker.litmus.plan.Choosing;
+import dev.pagetwin.checker.litmus.plan.KernelChoices;
 import dev.pagetwin.checker.litmus.plan.PlanMove;
 import dev.pagetwin.checker.litmus.plan.Remark;
 import dev.pagetwin.checker.litmus.plan.UsualChoices;
@@ -36,7 +36,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 record WholeCall(Call call) implements Moves.Move {
     /** Decides where Linux has a choice: every operation is available, and the policy is that of the newest release. */
-    private static final Choosing USUAL_CHOICES = new UsualChoices(op -> true, /* isRecent= */ true);
+    private static final KernelChoices USUAL_CHOICES = new UsualChoices(op -> true, /* isRecent= */ true);
 
     /**
      * Matches an argument's value that is written as the live page writes it in a step. That is an address such as

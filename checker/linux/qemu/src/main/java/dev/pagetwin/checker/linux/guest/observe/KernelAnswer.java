@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.guest.observe;
 
 import dev.pagetwin.checker.linux.guest.vm.Trace;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Errno;
@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.function.IntFunction;
 
 /**
- * Turns the trace of a real kernel into the {@link Answer} to a litmus test. A litmus test is a short program with
+ * Turns the trace of a real kernel into the {@link RunOutcome} to a litmus test. A litmus test is a short program with
  * claims about what its calls see. The answer has the <em>facts</em> of each call: named values such as its result, the
  * data that it read, or the bits of a page's PTE.
  */
@@ -20,7 +20,7 @@ public final class KernelAnswer {
     private KernelAnswer() {}
 
     /** Collects the facts of the calls with these numbers, which count from 1. */
-    public static Answer of(Program program, Trace trace, List<Integer> numbers) {
+    public static RunOutcome of(Program program, Trace trace, List<Integer> numbers) {
         return of(
                 program,
                 trace,
@@ -34,9 +34,9 @@ public final class KernelAnswer {
      * As {@link #of(Program, Trace, List)}. {@code pages} gives the facts of each page that the call with a number has
      * observed.
      */
-    public static Answer of(
+    public static RunOutcome of(
             Program program, Trace trace, List<Integer> numbers, IntFunction<List<Map<String, String>>> pages) {
-        return new Answer(numbers.stream()
+        return new RunOutcome(numbers.stream()
                 .map(number -> facts(program, trace, number, pages.apply(number)))
                 .toList());
     }
@@ -48,16 +48,16 @@ public final class KernelAnswer {
         if (completion == null || call.has(Arg.KILL)) {
             return Map.of();
         }
-        Answer.Facts facts = new Answer.Facts();
-        facts.add(Answer.RESULT, Errno.text(completion.seen().result()));
+        RunOutcome.Facts facts = new RunOutcome.Facts();
+        facts.add(RunOutcome.RESULT, Errno.text(completion.seen().result()));
         int[] granules =
-                call.type().takes(Arg.GRANULE) ? new int[] {call.get(Arg.GRANULE)} : Answer.writtenGranules(program);
+                call.type().takes(Arg.GRANULE) ? new int[] {call.get(Arg.GRANULE)} : RunOutcome.writtenGranules(program);
         for (Observation.Access page : completion.seen().pages()) {
             for (int granule : granules) {
                 facts.addAccess(call, page, granule);
             }
         }
-        List<String> names = Answer.names(call);
+        List<String> names = RunOutcome.factNamesShownBy(call);
         for (Map<String, String> page : pages) {
             for (String name : names) {
                 String value = page.get(name);
@@ -75,7 +75,7 @@ public final class KernelAnswer {
     }
 
     /** Adds an observable without spaces, since a name and a value are one word each in a litmus test. */
-    private static void addObservable(Answer.Facts facts, Observable observable, String value) {
+    private static void addObservable(RunOutcome.Facts facts, Observable observable, String value) {
         facts.add(
                 observable.name().replace(' ', '-'), value.replace(" kB", "kB").replace(' ', '|'));
     }

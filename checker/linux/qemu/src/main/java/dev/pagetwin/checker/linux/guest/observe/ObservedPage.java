@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.guest.observe;
 
 import dev.pagetwin.checker.linux.guest.vm.Trace;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -138,43 +138,43 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         Map<String, String> ofPagemap = state.pagemapFacts();
         Map<String, String> ofFrame = frameFacts(state.has("present"));
         if (lacksPagemap()) {
-            ofPagemap.replaceAll((name, value) -> Answer.UNKNOWN);
+            ofPagemap.replaceAll((name, value) -> RunOutcome.UNKNOWN);
         }
         if (!PageState.reportsSharing(program) && state.has("present")) {
-            ofPagemap.put("exclusive", Answer.UNKNOWN);
+            ofPagemap.put("exclusive", RunOutcome.UNKNOWN);
         }
         if (lacksPagemap() || mayHaveUnmappedFrame()) {
-            ofFrame.replaceAll((name, value) -> Answer.UNKNOWN);
+            ofFrame.replaceAll((name, value) -> RunOutcome.UNKNOWN);
         }
         // A swapped-out page that mincore(2) finds in memory must be in the swap cache.
         if (hasSwapEntry() && state.has("resident")) {
-            ofFrame.put("swapcache", Answer.YES);
+            ofFrame.put("swapcache", RunOutcome.YES);
         }
         Map<String, String> facts = state.pteFacts(descriptor);
         facts.putAll(ofPagemap);
         facts.putAll(ofFrame);
-        facts.put("resident", state.has("resident") ? Answer.YES : Answer.NO);
+        facts.put("resident", state.has("resident") ? RunOutcome.YES : RunOutcome.NO);
         return facts;
     }
 
     /**
      * The facts of the page's frame. If {@code hasFrame} is false, the node and the order are given as
-     * {@link Answer#NOTHING}.
+     * {@link RunOutcome#NOTHING}.
      */
     public Map<String, String> frameFacts(boolean hasFrame) {
         Map<String, String> facts = state.flagFacts();
         facts.put("mapcount", Long.toString(state.mapcount()));
-        facts.put("node", hasFrame ? node() : Answer.NOTHING);
-        facts.put(Answer.ORDER, hasFrame ? Long.toString(order) : Answer.NOTHING);
+        facts.put("node", hasFrame ? node() : RunOutcome.NOTHING);
+        facts.put(RunOutcome.ORDER, hasFrame ? Long.toString(order) : RunOutcome.NOTHING);
         return facts;
     }
 
     /** The order of the folio that the page maps, as the value of a fact. */
     public String mappedOrder() {
         if (lacksPagemap()) {
-            return Answer.UNKNOWN;
+            return RunOutcome.UNKNOWN;
         }
-        return state.has("present") ? Long.toString(order) : Answer.NOTHING;
+        return state.has("present") ? Long.toString(order) : RunOutcome.NOTHING;
     }
 
     /** The NUMA node of a page that has a frame, as the value of a fact. */
@@ -182,6 +182,6 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         if (state.node() >= 0) {
             return Long.toString(state.node());
         }
-        return state.has("zero") || state.has("special") ? Answer.NOTHING : Answer.UNKNOWN;
+        return state.has("zero") || state.has("special") ? RunOutcome.NOTHING : RunOutcome.UNKNOWN;
     }
 }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.guest.observe;
 
 import dev.pagetwin.checker.linux.guest.vm.Trace;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -128,7 +128,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         /** Returns each name with yes or no, according to its bit in the word. */
         Map<String, String> facts(long word) {
             Map<String, String> facts = new LinkedHashMap<>();
-            maskByName.keySet().forEach(name -> facts.put(name, isSet(name, word) ? Answer.YES : Answer.NO));
+            maskByName.keySet().forEach(name -> facts.put(name, isSet(name, word) ? RunOutcome.YES : RunOutcome.NO));
             return facts;
         }
 

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.oracle.conform;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.litmus.plan.Choosing;
+import dev.pagetwin.checker.litmus.plan.KernelChoices;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -196,7 +196,7 @@ public final class Conformance {
      * Restricts the model to the operations that the kernel's release has, and gives that release's usual choices of
      * policy.
      */
-    private final Choosing releaseChoices;
+    private final KernelChoices releaseChoices;
 
     private final Progress progress;
 
@@ -208,7 +208,7 @@ public final class Conformance {
      *
      * @param release see {@link #releaseChoices}
      */
-    public Conformance(PageSource linux, Choosing release, Progress progress) {
+    public Conformance(PageSource linux, KernelChoices release, Progress progress) {
         this.linux = linux;
         this.releaseChoices = release;
         this.progress = progress;

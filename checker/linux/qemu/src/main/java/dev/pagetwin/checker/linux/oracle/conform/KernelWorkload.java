@@ -144,7 +144,7 @@ public record KernelWorkload(
         int granules = 1;
         boolean mapsFile = start.then(calls).uses(Arg.MAP);
         return new Bounds(processes(), pages(), frames, slots, granules, MTE_TAGS, CallPlans.DATA_VALUES, profile)
-                .withOffsets(mapsFile ? Math.min(pages(), CallPlans.MOST_OFFSETS) : 0)
+                .withOffsets(mapsFile ? Math.min(pages(), CallPlans.MAX_FILE_PAGES) : 0)
                 .withOrder(order)
                 .withCont(order == CONT_ORDER ? 1 << CONT_ORDER : 0);
     }

@@ -48,10 +48,10 @@ public final class LitmusWorkloads {
      */
     static List<KernelWorkload> of(String name, String text) {
         List<Program> starts = Litmus.parse(name, text).cases().stream()
-                .filter(testCase -> testCase.choice().calls().size() <= 1)
+                .filter(testCase -> testCase.anyChoice().chosenCalls().size() <= 1)
                 // Cases without a chosen call sort last. The loop below reverses the order.
                 .sorted(Comparator.comparing(
-                        testCase -> testCase.choice().calls().isEmpty()))
+                        testCase -> testCase.anyChoice().chosenCalls().isEmpty()))
                 .map(testCase -> undisturbed(testCase.program()))
                 .distinct()
                 .toList();
@@ -64,7 +64,7 @@ public final class LitmusWorkloads {
 
     /** Returns a program without its races, signals, injected failures and {@code observe} calls. */
     private static Program undisturbed(Program program) {
-        List<Call> calls = Variant.inSequence(program.map(call -> call.with(Arg.KILL, false))).calls().stream()
+        List<Call> calls = Variant.withoutRaces(program.map(call -> call.with(Arg.KILL, false))).calls().stream()
                 .filter(call -> call.type() != CallType.OBSERVE)
                 .map(call -> call.with(Arg.FAIL_NTH, 0))
                 .toList();
@@ -82,7 +82,7 @@ public final class LitmusWorkloads {
         Program unsized = new Program(start.setup().with(Arg.PAGES, 1), start.calls());
         List<Litmus.Case> choices = Litmus.parse(name, unsized + "\nany").cases();
         List<Call> calls = choices.stream()
-                .flatMap(choice -> choice.choice().calls().stream())
+                .flatMap(choice -> choice.anyChoice().chosenCalls().stream())
                 .toList();
         return workload(name, new Program(choices.get(0).program().setup(), start.calls()), calls);
     }

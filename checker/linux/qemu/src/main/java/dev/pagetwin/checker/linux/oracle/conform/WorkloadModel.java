@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
 import dev.pagetwin.checker.litmus.plan.CallPlans;
-import dev.pagetwin.checker.litmus.plan.Choosing;
+import dev.pagetwin.checker.litmus.plan.KernelChoices;
 import dev.pagetwin.checker.litmus.plan.Plan;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.plan.PlanMove;
@@ -88,7 +88,7 @@ final class WorkloadModel {
      * Decides which branches of a plan are followed: all that any policy allows, or only the branches that Linux
      * usually takes.
      */
-    private final Choosing choices;
+    private final KernelChoices choices;
 
     /** The reference implementation's model kernel. It is restored from a state's snapshot before each use. */
     private final Kernel kernel;
@@ -99,13 +99,13 @@ final class WorkloadModel {
     /** The state before any call. */
     private final State boot;
 
-    WorkloadModel(KernelWorkload workload, Choosing usual) {
+    WorkloadModel(KernelWorkload workload, KernelChoices usual) {
         Bounds bounds = workload.bounds();
         this.workload = workload;
         this.comparedPages = workload.comparedPages();
         this.plans = workload.plans();
         // Even with every policy, only the operations that the kernel's release has are used.
-        this.choices = workload.everyPolicy() ? Choosing.everyPolicy(usual::takes) : usual;
+        this.choices = workload.everyPolicy() ? KernelChoices.everyPolicy(usual::hasOperation) : usual;
         this.kernel = Designs.reference().boot(bounds);
         this.reference = new Implementation(kernel, bounds);
         boolean hasContpte = bounds.cont() > 0;
@@ -149,7 +149,7 @@ final class WorkloadModel {
             reached.put(point, sure);
         }
         State state = point.state();
-        for (PlanMove move : point.rest().next(state.machine(), choices)) {
+        for (PlanMove move : point.rest().nextMoves(state.machine(), choices)) {
             addLimits(move, ends);
             // A move either applies an operation, or ends this path. In the second case it has no operation.
             Op op = move.op();
@@ -158,11 +158,11 @@ final class WorkloadModel {
             } else if (op != null) {
                 State after = step(state, op);
                 Set<Sighting> arrowsAfter = workload.recorded() ? withArrows(sure, state, op, after) : sure;
-                follow(new Point(after, move.rest()), arrowsAfter, reached, ends);
-            } else if (move.leavesModel()) {
+                follow(new Point(after, move.remainingPlan()), arrowsAfter, reached, ends);
+            } else if (move.isUnsupported()) {
                 // The last remark says what the model lacks.
                 ends.lacking().add(move.remarks().get(move.remarks().size() - 1).value());
-            } else if (!move.waits() && Finishing.unfinished(state.machine()).isEmpty()) {
+            } else if (!move.isWaiting() && Finishing.unfinished(state.machine()).isEmpty()) {
                 // The call is complete. A call that is stuck half-way must not count as a result, since it could be
                 // mistaken for a call that had no effect.
                 ends.arrows().merge(state, sure, WorkloadModel::intersection);

@@ -82,7 +82,7 @@ public final class IneffectiveSettings {
         Set<Program> programs = new LinkedHashSet<>();
         results.runsOf(testCase).tallies().values().forEach(tally -> programs.add(tally.program()));
         if (!programs.isEmpty()) {
-            programs.add(Variant.inSequence(testCase.program().map(call -> call.with(Arg.FAIL_NTH, 0))));
+            programs.add(Variant.withoutRaces(testCase.program().map(call -> call.with(Arg.FAIL_NTH, 0))));
         }
         return programs;
     }

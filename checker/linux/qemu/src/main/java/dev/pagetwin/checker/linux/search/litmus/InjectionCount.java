@@ -20,7 +20,7 @@ record InjectionCount(Program program, int index) implements Job {
     @Override
     public void run(Worker worker) {
         for (int nth = 1; nth <= Arg.FAIL_NTH.max() && !worker.shouldStop(); nth++) {
-            Program prefix = Variant.inSequence(ProgramSlice.through(programFailingAt(nth), index + 1));
+            Program prefix = Variant.withoutRaces(ProgramSlice.through(programFailingAt(nth), index + 1));
             Trace.Completion completion =
                     worker.tested().runner().run(prefix).trace().completion(index + 1);
             if (completion == null) {

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Statistics;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.CaseRuns;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.Variant;
@@ -60,8 +60,8 @@ public final class LitmusResults {
             return false;
         }
         boolean ranNewCode = runs.code().addTo(ranBySamples);
-        Answer outcome = testCase.choice().asWritten(runs.answer());
-        boolean isNewOutcome = !runsOf(testCase).has(outcome);
+        RunOutcome outcome = testCase.anyChoice().renumberedAsInFile(runs.answer());
+        boolean isNewOutcome = !runsOf(testCase).hasIgnoringMeasures(outcome);
         if (variant.hasOutcome()) {
             runsOf(testCase).add(variant, runs.program(), outcome, runs.count());
         }

@@ -19,14 +19,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 record LitmusRunCounter(Worker worker, Variant variant, boolean sweepsDelay) {
     void countRun( Trace trace) {
         worker.count(Counter.LITMUS_RUNS, 1);
-        for (int callNumber : variant.numbers()) {
+        for (int callNumber : variant.callNumbers()) {
             Trace.Completion completion = trace.completion(callNumber);
             if (completion != null && completion.injected()) {
                 worker.count(Counter.INJECTED, 1);
             }
             boolean beginsRace = variant.program().calls().get(callNumber - 1).has(Arg.RACE);
             // In a sweep, only the race whose delay varies counts as a schedule.
-            if (beginsRace && (!sweepsDelay || callNumber == variant.preempted() + 1)) {
+            if (beginsRace && (!sweepsDelay || callNumber == variant.sweptDelayCall() + 1)) {
                 countSchedule( completion, trace.completion(callNumber + 1));
             }
         }
@@ -45,7 +45,7 @@ record LitmusRunCounter(Worker worker, Variant variant, boolean sweepsDelay) {
     /** Notes each result of the setup and of the test's own calls that did not come from one ordinary system call. */
     void noteIndirectResults(Program program, Trace trace) {
         noteIndirectResult( program.setup(), trace.completion(0));
-        for (int callNumber : variant.numbers()) {
+        for (int callNumber : variant.callNumbers()) {
             noteIndirectResult( program.calls().get(callNumber - 1), trace.completion(callNumber));
         }
     }

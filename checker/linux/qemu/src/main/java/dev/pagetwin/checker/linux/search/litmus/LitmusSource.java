@@ -59,9 +59,9 @@ final class LitmusSource implements Source {
             notes.add(
                     "instructions include slab debugging, which makes each allocation cost more; --append slub_debug=- turns it off, and the check for slab leaks with it");
         }
-        boolean sweepsFailNth = testCase.injected() != Program.NO_CALL;
+        boolean sweepsFailNth = testCase.sweptFailureCall() != Program.NO_CALL;
         if (sweepsFailNth) {
-            queue.addPreparation(testCase, new InjectionCount(testCase.program(), testCase.injected()));
+            queue.addPreparation(testCase, new InjectionCount(testCase.program(), testCase.sweptFailureCall()));
         } else {
             addProgram(testCase, testCase.program());
         }
@@ -69,9 +69,9 @@ final class LitmusSource implements Source {
 
     /** Plans one program of a case: a single run or, with {@code delay=*}, the profiling of each variant. */
     private void addProgram(Litmus.Case testCase, Program program) {
-        boolean sweepsDelay = testCase.preempted() != Program.NO_CALL;
+        boolean sweepsDelay = testCase.sweptDelayCall() != Program.NO_CALL;
         List<Variant> variants =
-                sweepsDelay ? RaceVariants.allOf(program, testCase.preempted(), kernel, notes) : List.of(Variant.asWritten(program));
+                sweepsDelay ? RaceVariants.allOf(program, testCase.sweptDelayCall(), kernel, notes) : List.of(Variant.asWritten(program));
         boolean isBeyondSpecification =
                 variants.stream().anyMatch(variant -> variant.program().uses(Arg.UNCHECKED));
         noteLimits(program, isBeyondSpecification);

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.search.state.AddressSpace;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.CallMeasure;
 import dev.pagetwin.checker.litmus.Sizes;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -41,7 +41,7 @@ final class Measurement {
     }
 
     /**
-     * Returns one measure of a call, or {@link Answer#UNKNOWN}.
+     * Returns one measure of a call, or {@link RunOutcome#UNKNOWN}.
      *
      * @param name the name of the counter, for the measures that read a counter
      */
@@ -56,13 +56,13 @@ final class Measurement {
             case VMSTAT -> counterChange(call, "system", name);
             case SMAPS -> counterChange(call, "process", name);
             case THP ->
-                counterChange(call, "thp", new Sizes(worker.kernels().features().pageSize()).counter(name));
+                counterChange(call, "thp", new Sizes(worker.kernels().features().pageSize()).resolveCounterName(name));
         };
     }
 
     private String cost(int call, ToLongFunction<Trace.Cost> count) {
         Trace.Cost cost = trace.cost(call);
-        return cost == null ? Answer.UNKNOWN : Long.toString(count.applyAsLong(cost));
+        return cost == null ? RunOutcome.UNKNOWN : Long.toString(count.applyAsLong(cost));
     }
 
     /**
@@ -75,14 +75,14 @@ final class Measurement {
         List<ObservedPage> before = pagesAfter(call - 1, observe);
         List<ObservedPage> after = pagesAfter(call, observe);
         if (before.isEmpty() || before.size() != after.size()) {
-            return Answer.UNKNOWN;
+            return RunOutcome.UNKNOWN;
         }
         int copies = 0;
         for (int i = 0; i < before.size(); i++) {
             ObservedPage page = before.get(i);
             // A negative order means that the kernel reports nothing about the page.
             if (page.hasSwapEntry() || page.order() < 0) {
-                return Answer.UNKNOWN;
+                return RunOutcome.UNKNOWN;
             }
             boolean hadContent = page.state().has("present") && !page.state().has("zero");
             if (hadContent && page.frameOrSwapEntry() != after.get(i).frameOrSwapEntry()) {
@@ -107,11 +107,11 @@ final class Measurement {
     private String counterChange(int call, String view, String counter) {
         Call observe = findObserveCall(call, view);
         if (observe == null) {
-            return Answer.UNKNOWN;
+            return RunOutcome.UNKNOWN;
         }
         Long before = readAfter(call - 1, observe).get(counter);
         Long after = readAfter(call, observe).get(counter);
-        return before == null || after == null ? Answer.UNKNOWN : Long.toString(after - before);
+        return before == null || after == null ? RunOutcome.UNKNOWN : Long.toString(after - before);
     }
 
     /** A call that reads a view: in the measured process or, if that exits, in another. Null if none is left. */

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.search.litmus;
 import dev.pagetwin.checker.linux.guest.observe.ObservedPage;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.search.Worker;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -46,7 +46,7 @@ final class PageProbes {
      */
     List<Map<String, String>> read(Trace trace, Set<String> named) {
         List<ObservedPage> pages = ObservedPage.of(runs.program(), trace, runs.observeNumber());
-        boolean wantsSlotFacts = named.contains(Answer.SAVED_TAGS) || named.contains(Answer.SWAP_COUNT);
+        boolean wantsSlotFacts = named.contains(RunOutcome.SAVED_TAGS) || named.contains(RunOutcome.SWAP_COUNT);
         for (int firstIndex = 0; firstIndex < pages.size(); firstIndex += PAGES_PER_RUN) {
             List<ObservedPage> batch = pages.subList(firstIndex, Math.min(pages.size(), firstIndex + PAGES_PER_RUN));
             // Probe for an unmapped frame if the test names one of its unknown facts. The slot facts of a page of the
@@ -70,6 +70,6 @@ final class PageProbes {
 
     private boolean hasUnknownFact(ObservedPage page, Set<String> names) {
         return names.stream()
-                .anyMatch(name -> Answer.UNKNOWN.equals(factsOf(page).get(name)));
+                .anyMatch(name -> RunOutcome.UNKNOWN.equals(factsOf(page).get(name)));
     }
 }

@@ -8,7 +8,7 @@ import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Worker;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.NamedFacts;
 import dev.pagetwin.checker.litmus.Variant;
@@ -65,7 +65,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
     private Outcome execute(Worker worker, Program program) {
         if (!delays.isEmpty()) {
             // The path is the calls before the race. The snapshot is taken after them.
-            return worker.tested().run(variant.path(), program);
+            return worker.tested().run(variant.callsBeforeSweptDelay(), program);
         }
         Outcome outcome = worker.runWhole(program);
         // Check for a regression against the kernel without the patch.
@@ -97,16 +97,16 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
                     outcome.failure() != null ? "failed" : "ended early: " + outcome.abandoned(),
                     1);
             // The run has no outcome. An empty answer with a count of 0 still records the code that it ran.
-            answers.add(new JobResult.Answered(program, new Answer(List.of()), 0, codeOfCalls(trace)));
+            answers.add(new JobResult.Answered(program, new RunOutcome(List.of()), 0, codeOfCalls(trace)));
             return;
         }
         Measurement measurement = new Measurement(worker, program, trace);
         // The variant may have reordered or added calls. numbers() gives each call of the test its number there.
-        Answer answer = facts.outcomeOf(
+        RunOutcome answer = facts.outcomeOf(
                 KernelAnswer.of(
-                        program, trace, variant.numbers(), number -> factsOfPages(worker, program, trace, number)),
+                        program, trace, variant.callNumbers(), number -> factsOfPages(worker, program, trace, number)),
                 (measure, fact) -> measurement.value(
-                        measure, fact.name(), variant.numbers().get(fact.call())));
+                        measure, fact.name(), variant.callNumbers().get(fact.call())));
         boolean reachedNewCode = trace.addCoverageTo(executed);
         int sameAnswerIndex =
                 answers.stream().map(JobResult.Answered::answer).toList().indexOf(answer);
@@ -120,15 +120,15 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
     /** Returns the facts of each page that the call with this number has observed. */
     private List<Map<String, String>> factsOfPages(Worker worker, Program program, Trace trace, int number) {
         Set<String> named = facts.named().stream()
-                .filter(fact -> variant.numbers().get(fact.call()) == number)
+                .filter(fact -> variant.callNumbers().get(fact.call()) == number)
                 .map(Fact::name)
                 .collect(Collectors.toSet());
-        int callsAtSnapshot = delays.isEmpty() ? 0 : variant.preempted();
+        int callsAtSnapshot = delays.isEmpty() ? 0 : variant.sweptDelayCall();
         return new PageProbes(worker, program, callsAtSnapshot, number).read(trace, named);
     }
 
     /** Returns the kernel code that ran from the preempted call on, or in all calls if none is preempted. */
     private Code codeOfCalls(Trace trace) {
-        return trace.code(variant.preempted() + 1, variant.program().calls().size());
+        return trace.code(variant.sweptDelayCall() + 1, variant.program().calls().size());
     }
 }

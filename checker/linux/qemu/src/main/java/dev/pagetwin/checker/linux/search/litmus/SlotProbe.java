@@ -10,7 +10,7 @@ import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.conform.GuestPages;
 import dev.pagetwin.checker.linux.oracle.conform.StockLayout;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -42,8 +42,8 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
             // A negative order means that the kernel has no pagemap and kpageflags, so nothing is known of the page.
             boolean isUnknown = page.order() < 0;
             boolean mayHaveSlot = hasSlot || isUnknown || mayBeSwappedShmem(page);
-            factsOf(page).put(Answer.SAVED_TAGS, mayHaveSlot ? Answer.UNKNOWN : Answer.NO);
-            factsOf(page).put(Answer.SWAP_COUNT, mayHaveSlot ? Answer.UNKNOWN : "0");
+            factsOf(page).put(RunOutcome.SAVED_TAGS, mayHaveSlot ? RunOutcome.UNKNOWN : RunOutcome.NO);
+            factsOf(page).put(RunOutcome.SWAP_COUNT, mayHaveSlot ? RunOutcome.UNKNOWN : "0");
             if (hasSlot) {
                 withSlot.add(page);
             }
@@ -114,9 +114,9 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
                     state, page.state(), page.descriptor(), runner.vm().pageSize());
             if (found != null && ProbeRuns.isUnchangedInRerun(pages.get(i), page)) {
                 Map<String, String> pageFacts = factsOf(pages.get(i));
-                pageFacts.put(Answer.SWAP_COUNT, Integer.toString(found.swapCount()));
+                pageFacts.put(RunOutcome.SWAP_COUNT, Integer.toString(found.swapCount()));
                 if (runner.image().reads(Layout.Part.SAVED_TAGS)) {
-                    pageFacts.put(Answer.SAVED_TAGS, found.has(AbstractPage.Flag.SAVED_TAGS) ? Answer.YES : Answer.NO);
+                    pageFacts.put(RunOutcome.SAVED_TAGS, found.has(AbstractPage.Flag.SAVED_TAGS) ? RunOutcome.YES : RunOutcome.NO);
                 }
             }
         }
@@ -130,7 +130,7 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
         // The program's file is shmem unless the setup asks for a file on a disk or for hugetlb.
         boolean fileIsShmem = !runs.program().setup().has(Arg.FILE) && !runs.program().setup().has(Arg.HUGETLB);
         boolean inPageCache =
-                page.state().has("resident") && Answer.NO.equals(factsOf(page).get("swapcache"));
+                page.state().has("resident") && RunOutcome.NO.equals(factsOf(page).get("swapcache"));
         return fileIsShmem && page.mayBeOnlyInFile() && !inPageCache && mayHaveReclaimedFile();
     }
 

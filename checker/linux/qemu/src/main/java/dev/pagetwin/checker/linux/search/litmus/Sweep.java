@@ -12,7 +12,7 @@ import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Statistics;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.CaseRuns;
 import dev.pagetwin.checker.litmus.Column;
 import dev.pagetwin.checker.litmus.Fact;
@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
 
 /**
  * Runs a litmus test on one kernel, and holds its results, which are one {@link Column} of the report's table. A litmus
- * test has several cases, each a short program. The <em>outcome</em> of a run, an {@link Answer}, is the set of values
+ * test has several cases, each a short program. The <em>outcome</em> of a run, an {@link RunOutcome}, is the set of values
  * that the test asks to see.
  *
  * <p>{@link #run} lets {@link SweepPhases} run each case. A race with {@code delay=*} runs many times, with its call
@@ -114,7 +114,7 @@ public final class Sweep implements Column {
             // A case may have several variants of its race, which differ in the preempted call and the number of CPUs.
             other.runsOf(race.testCase()).tallies().forEach((outcome, firstRun) -> {
                 boolean isFromSameRace = firstRun.variant().equals(race.variant());
-                if (isFromSameRace && !runsOf(race.testCase()).has(outcome)) {
+                if (isFromSameRace && !runsOf(race.testCase()).hasIgnoringMeasures(outcome)) {
                     phases.runDelaysAround(race, firstRun.delay());
                 }
             });
@@ -134,10 +134,10 @@ public final class Sweep implements Column {
     private void findNoisyCases(Sweep base) {
         for (Litmus.Case testCase : cases) {
             // The behaviours are the distinct outcomes, without measurements such as costs and counters.
-            List<Answer> ownBehaviours = runsOf(testCase).behaviours();
-            List<Answer> baseBehaviours = base.runsOf(testCase).behaviours();
+            List<RunOutcome> ownBehaviours = runsOf(testCase).outcomesWithoutMeasures();
+            List<RunOutcome> baseBehaviours = base.runsOf(testCase).outcomesWithoutMeasures();
             // A case with a fixed delay or fail-nth is not comparable: the number hits another place in each build.
-            boolean comparable = testCase.comparable() && isComplete(testCase) && base.isComplete(testCase);
+            boolean comparable = testCase.isComparableAcrossBuilds() && isComplete(testCase) && base.isComplete(testCase);
             if (comparable && !Set.copyOf(ownBehaviours).equals(Set.copyOf(baseBehaviours))) {
                 listener.at("confirming differences", /* steps= */ 0, /* max= */ 0);
                 // The difference is noise if it lies only in values that vary between runs on the same kernel.
@@ -170,14 +170,14 @@ public final class Sweep implements Column {
      * killed. Returns the empty string if no run had the outcome.
      */
     @Override
-    public String describeRun(Litmus.Case testCase, Answer outcome) {
+    public String describeRun(Litmus.Case testCase, RunOutcome outcome) {
         CaseRuns.Tally first = runsOf(testCase).tallies().get(outcome);
         if (first == null) {
             return "";
         }
         // A run's program may add or reorder calls. numbers() gives the position of each of the case's calls in that
         // program, counted from 1.
-        return first.variant().numbers().stream()
+        return first.variant().callNumbers().stream()
                 .map(number -> first.program().calls().get(number - 1))
                 .filter(call -> call.has(Arg.FAIL_NTH) || call.has(Arg.RACE) || call.has(Arg.KILL))
                 .map(Call::toString)
@@ -191,7 +191,7 @@ public final class Sweep implements Column {
 
     /** Whether a run has relied on an exemption, which is a permitted exception to the rules for TLB maintenance. */
     @Override
-    public boolean needs(Exemption exemption) {
+    public boolean needsExemption(Exemption exemption) {
         return results.statistics().get(CounterGroup.EXEMPTION, Output.lower(exemption)) > 0;
     }
 
@@ -236,7 +236,7 @@ public final class Sweep implements Column {
     public Set<String> unknownFacts() {
         Set<String> lines = new LinkedHashSet<>();
         for (Litmus.Case testCase : cases) {
-            for (Fact fact : testCase.writtenFacts()) {
+            for (Fact fact : testCase.factsNamedInFile()) {
                 if (fact.isUnknownIn(runsOf(testCase).outcomes())) {
                     lines.add("the kernel reports no " + fact.name());
                 }

@@ -70,7 +70,7 @@ final class SweepPhases {
         // If no case has delay=* or fail-nth=*, the total number of runs is known already.
         boolean eachCaseRunsOnce = cases.stream()
                 .allMatch(
-                        testCase -> testCase.preempted() == Program.NO_CALL && testCase.injected() == Program.NO_CALL);
+                        testCase -> testCase.sweptDelayCall() == Program.NO_CALL && testCase.sweptFailureCall() == Program.NO_CALL);
         if (eachCaseRunsOnce) {
             progress.setPlannedRuns(cases.size());
         }

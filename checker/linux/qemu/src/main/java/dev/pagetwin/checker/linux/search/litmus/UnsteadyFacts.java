@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Disturbance;
 import dev.pagetwin.checker.linux.oracle.finding.Noise;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.AnyChoice;
 import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.Litmus;
@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
  */
 final class UnsteadyFacts {
     /** A kernel, and the outcomes that the case has had on it here. */
-    private record KernelOutcomes(Runner runner, List<Answer> outcomes) {}
+    private record KernelOutcomes(Runner runner, List<RunOutcome> outcomes) {}
 
     private final Program program;
     private final AnyChoice choice;
@@ -38,13 +38,13 @@ final class UnsteadyFacts {
 
     UnsteadyFacts(Litmus.Case testCase, Runner patched, Runner base) {
         // A disturbance would move a race or an injected failure, so the case runs without them.
-        this.program = Variant.inSequence(testCase.program().map(call -> call.with(Arg.FAIL_NTH, 0)));
-        this.choice = testCase.choice();
+        this.program = Variant.withoutRaces(testCase.program().map(call -> call.with(Arg.FAIL_NTH, 0)));
+        this.choice = testCase.anyChoice();
         this.kernels = List.of(new KernelOutcomes(patched, new ArrayList<>()), new KernelOutcomes(base, new ArrayList<>()));
     }
 
     /** Whether the outcomes of the two kernels differ only in unsteady facts. */
-    boolean explainDifference(List<Answer> patched, List<Answer> base, Stop stop) {
+    boolean explainDifference(List<RunOutcome> patched, List<RunOutcome> base, Stop stop) {
         kernels.forEach(kernel -> recordOutcome(kernel, kernel.runner.run(program)));
         Function<Disturbance, Noise.Sighting> agreeAfter = disturbance -> {
             runDisturbed(disturbance);
@@ -69,8 +69,8 @@ final class UnsteadyFacts {
         List<Integer> numbersOfOwnCalls = IntStream.rangeClosed(last - program.calls().size() + 1, last)
                 .boxed()
                 .toList();
-        kernel.outcomes.add(choice.asWritten(KernelAnswer.of(run.program(), run.trace(), numbersOfOwnCalls)));
-        for (Fact fact : Fact.of(kernel.outcomes)) {
+        kernel.outcomes.add(choice.renumberedAsInFile(KernelAnswer.of(run.program(), run.trace(), numbersOfOwnCalls)));
+        for (Fact fact : Fact.allIn(kernel.outcomes)) {
             if (fact.variesAmong(kernel.outcomes)) {
                 unsteadyFacts.add(fact);
             }
@@ -78,11 +78,11 @@ final class UnsteadyFacts {
     }
 
     /** Returns the distinct outcomes without their unsteady facts, each as a map from a fact to its values. */
-    private Set<Map<Fact, List<String>>> withoutUnsteadyFacts(List<Answer> outcomes) {
+    private Set<Map<Fact, List<String>>> withoutUnsteadyFacts(List<RunOutcome> outcomes) {
         Set<Map<Fact, List<String>>> parts = new HashSet<>();
-        for (Answer outcome : outcomes) {
+        for (RunOutcome outcome : outcomes) {
             Map<Fact, List<String>> steady = new HashMap<>();
-            for (Fact fact : Fact.of(List.of(outcome))) {
+            for (Fact fact : Fact.allIn(List.of(outcome))) {
                 if (!unsteadyFacts.contains(fact)) {
                     steady.put(fact, fact.valuesIn(outcome));
                 }

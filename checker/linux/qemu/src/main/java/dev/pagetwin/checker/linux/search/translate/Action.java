@@ -46,7 +46,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
             Op op = ops.get(i);
             var outcome = op.apply(machine);
             Action step = new Action(i + 1, List.of(op), machine, outcome.machine());
-            if (known.lacks(Ops.kindOf(op))) {
+            if (known.isMissing(Ops.kindOf(op))) {
                 throw step.impossible(KnownOperations.whySkipped(Ops.kindOf(op)));
             }
             step.requireCausable(outcome.result());

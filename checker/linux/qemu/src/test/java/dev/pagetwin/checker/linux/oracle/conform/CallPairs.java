@@ -55,7 +55,7 @@ final class CallPairs {
                 new ArrayList<>(Stream.of(CALLS.split("[;\n]")).map(Call::parse).toList());
         for (CallType type : CallType.values()) {
             Call advice = Call.of(type).with(Arg.LEN, PAGES);
-            if (type.text().startsWith("madvise.") && CallPlans.lacking(advice) == null) {
+            if (type.text().startsWith("madvise.") && CallPlans.unsupportedPartOf(advice) == null) {
                 forms.add(advice);
             }
         }

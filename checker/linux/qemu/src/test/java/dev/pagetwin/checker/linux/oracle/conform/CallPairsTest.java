@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.check.DesignColumn;
@@ -82,11 +82,11 @@ class CallPairsTest {
     private Result compare(Program program, StockColumn kernel, String release, List<Signature> known) {
         Litmus test = Litmus.parse("pair.litmus", program.toString());
         DesignColumn model = ConformancePropertyTest.onModel(test);
-        List<Answer> allowed = model.allowed(test.cases().get(0), release);
+        List<RunOutcome> allowed = model.allowed(test.cases().get(0), release);
         if (allowed.isEmpty()) {
             return Result.SKIPPED_BY_THE_MODEL;
         }
-        List<Answer> ofLinux = kernel.outcomes(test);
+        List<RunOutcome> ofLinux = kernel.outcomes(test);
         if (ofLinux.isEmpty()) {
             return judgeFailures(program, kernel.failures(), known);
         }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.check.DesignColumn;
@@ -48,7 +48,7 @@ import net.jqwik.api.statistics.Statistics;
         afterFailure = AfterFailureMode.RANDOM_SEED)
 class ConformancePropertyTest {
     /** The facts that a program sees without {@code observe}. */
-    static final Set<String> VISIBLE = Set.of(Answer.RESULT, Answer.SIGNAL, "data", "tag");
+    static final Set<String> VISIBLE = Set.of(RunOutcome.RESULT, RunOutcome.SIGNAL, "data", "tag");
 
     private static final Set<PlanLimit> BUGS_OF_LINUX =
             Set.of(PlanLimit.SPLIT_OF_PARTLY_TAGGED, PlanLimit.FREE_OF_SHARED_PAGE);
@@ -80,7 +80,7 @@ class ConformancePropertyTest {
         DesignColumn model = runnable(test);
         Assume.that(!meetsBugOfLinux(model));
         for (String release : CaseResult.RELEASES) {
-            List<Answer> ofLinux = kernel(release).outcomes(test);
+            List<RunOutcome> ofLinux = kernel(release).outcomes(test);
             assertThat(ofLinux)
                     .as("the outcomes of Linux %s, which must pass every check", release)
                     .hasSize(1);
@@ -103,7 +103,7 @@ class ConformancePropertyTest {
         Statistics.label("too large for the model").collect(!isAnswered && isTooLarge(model));
         Assume.that(isAnswered);
         for (String release : CaseResult.RELEASES) {
-            List<Answer> ofLinux =
+            List<RunOutcome> ofLinux =
                     meetsBugOfLinux(model) ? List.of() : kernel(release).outcomes(test);
             Set<Fact> differences = ofLinux.isEmpty() ? Set.of() : differences(ofLinux.get(0), model, test, release);
             assertThat(differences).as("on Linux %s", release).noneMatch(fact -> VISIBLE.contains(fact.name()));
@@ -127,7 +127,7 @@ class ConformancePropertyTest {
                 "fallocate.litmus",
                 "mmap map=shared\nstore data=1\nobserve\nmmap va=1 off=1 map=shared\nfallocate off=1\nload va=1\nobserve va=1");
         DesignColumn model = onModel(test);
-        Answer allowed = model.allowed(test.cases().get(0), "6.12").get(0);
+        RunOutcome allowed = model.allowed(test.cases().get(0), "6.12").get(0);
         assertThat(model.limitsMet()).isNotEmpty();
 
         assertThat(differences(withPageAbsent(allowed, /* call= */ 6), model, test, "6.12"))
@@ -137,12 +137,12 @@ class ConformancePropertyTest {
                 .containsExactly("present");
     }
 
-    private static Answer withPageAbsent(Answer outcome, int call) {
-        Map<String, List<String>> facts = new HashMap<>(outcome.calls().get(call));
-        facts.put("present", List.of(Answer.NO));
-        List<Map<String, List<String>>> calls = new ArrayList<>(outcome.calls());
+    private static RunOutcome withPageAbsent(RunOutcome outcome, int call) {
+        Map<String, List<String>> facts = new HashMap<>(outcome.factsByCall().get(call));
+        facts.put("present", List.of(RunOutcome.NO));
+        List<Map<String, List<String>>> calls = new ArrayList<>(outcome.factsByCall());
         calls.set(call, facts);
-        return new Answer(calls);
+        return new RunOutcome(calls);
     }
 
     /** A model that lacks the readahead of its kernel stands for any difference. */
@@ -153,7 +153,7 @@ class ConformancePropertyTest {
         Litmus blind = random.withoutReadahead().parsed();
         DesignColumn model = runnable(blind);
         Assume.that(!meetsBugOfLinux(model));
-        for (Answer outcome : kernel("6.12").outcomes(random.parsed())) {
+        for (RunOutcome outcome : kernel("6.12").outcomes(random.parsed())) {
             assertThat(differences(outcome, model, blind, "6.12")).isEmpty();
         }
     }
@@ -187,7 +187,7 @@ class ConformancePropertyTest {
         return KERNELS.computeIfAbsent(release, StockColumn::new);
     }
 
-    private static Set<Fact> differences(Answer ofLinux, DesignColumn model, Litmus test, String release) {
+    private static Set<Fact> differences(RunOutcome ofLinux, DesignColumn model, Litmus test, String release) {
         return ofLinux.differencesFromClosest(model.allowed(test.cases().get(0), release));
     }
 

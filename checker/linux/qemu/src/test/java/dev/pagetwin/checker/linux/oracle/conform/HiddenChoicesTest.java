@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.guest.observe.EventCounts;
 import dev.pagetwin.checker.linux.guest.vm.SnapshotTest;
 import dev.pagetwin.checker.linux.guest.vm.VmPool;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.check.DesignColumn;
 import dev.pagetwin.checker.litmus.check.DesignVerdict;
@@ -53,7 +53,7 @@ class HiddenChoicesTest {
             for (String line : TESTS.split("\n")) {
                 Litmus test = parse(line);
                 DesignColumn model = ConformancePropertyTest.onModel(test);
-                List<Answer> allowed = model.allowed(test.cases().get(0), release);
+                List<RunOutcome> allowed = model.allowed(test.cases().get(0), release);
 
                 assertThat(allowed).as(line).isNotEmpty();
                 assertThat(new DesignVerdict(model).caveats()).as(line).isEmpty();

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.AnyCalls;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -205,7 +205,7 @@ record RandomLitmus(Call setup, Call mmap, int pages, List<Call> calls) {
         StringJoiner text = new StringJoiner("\n", "", "\n").add(program.toString());
         for (int number = 1; number <= program.calls().size(); number++) {
             if (program.calls().get(number - 1).type() == CallType.OBSERVE) {
-                text.add("show " + number + ":" + String.join(",", Answer.PAGE_FACTS) + "," + Answer.ORDER);
+                text.add("show " + number + ":" + String.join(",", RunOutcome.PAGE_FACTS) + "," + RunOutcome.ORDER);
             }
         }
         return text.toString();

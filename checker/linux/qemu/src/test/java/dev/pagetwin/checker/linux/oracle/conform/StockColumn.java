@@ -12,7 +12,7 @@ import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Kernels;
 import dev.pagetwin.checker.linux.search.Patch;
 import dev.pagetwin.checker.linux.search.litmus.Sweep;
-import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.OutcomeTable;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ final class StockColumn implements Sweep.Listener, AutoCloseable {
     }
 
     /** The outcome of a test with one case; none if the kernel fails a check. */
-    List<Answer> outcomes(Litmus test) {
+    List<RunOutcome> outcomes(Litmus test) {
         return table(test).tested().runsOf(test.cases().get(0)).outcomes();
     }
 

@@ -227,22 +227,22 @@ class SweepTest {
     @Test
     void otherTimingIsNoChange() {
         assertThat(table(RACE, "small-folios on load race=1; shift 1", "small-folios on load race=1")
-                        .change())
+                        .describeDifferences())
                 .isEmpty();
         OutcomeTable<Sweep> fixed = table(
                 "mmap; load race=1 delay=5000; sleep; observe",
                 "small-folios on load race=1; shift 1",
                 "small-folios on load race=1");
-        assertThat(fixed.change()).isEmpty();
-        assertThat(fixed.uncompared()).isOne();
+        assertThat(fixed.describeDifferences()).isEmpty();
+        assertThat(fixed.countUncomparedCases()).isOne();
     }
 
     @Test
     void anOutcomeThatOnlyOneSampleHasHitIsNoChange() {
         OutcomeTable<Sweep> table = table(RACE, "small-folios on load delay=5000", "small-folios on load delay=5003");
-        assertThat(table.change()).isEqualTo("1 outcome only with the patch");
+        assertThat(table.describeDifferences()).isEqualTo("1 outcome only with the patch");
         table.base().lookForOutcomesOf(table.tested());
-        assertThat(table.change()).isEmpty();
+        assertThat(table.describeDifferences()).isEmpty();
     }
 
     @Test
@@ -322,7 +322,7 @@ class SweepTest {
     void aFailedRunDecidesNoClaimAndNoChange(String kind) {
         OutcomeTable<Sweep> table = table("mmap; load; " + kind + " 2:data=0", "warning bug on load", "");
         assertThat(openClaims(table)).extracting(TestResult::verdict).containsExactly(Verdict.INCONCLUSIVE);
-        assertThat(table.change()).isEmpty();
+        assertThat(table.describeDifferences()).isEmpty();
     }
 
     @Test
@@ -466,7 +466,7 @@ class SweepTest {
     void anotherCostIsNoBehaviourChangeButCanBreakAClaim() {
         OutcomeTable<Sweep> table =
                 table("mmap; munmap; require 2:instructions<=1:instructions", "slow 5 on munmap", "");
-        assertThat(table.change()).isEmpty();
+        assertThat(table.describeDifferences()).isEmpty();
         assertThat(table.lines())
                 .filteredOn(line -> line.contains("2:instructions="))
                 .hasSize(2);

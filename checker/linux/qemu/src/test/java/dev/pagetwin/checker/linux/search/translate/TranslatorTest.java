@@ -125,7 +125,7 @@ class TranslatorTest {
                 .machine();
         boolean inAction = ActionSteps.continuesAnAction(kind) || hasCalls(kind, mapped);
         boolean impossible = ActionSteps.whyImpossible(kind) != null;
-        if (KnownOperations.LISTED.lacks(kind)) {
+        if (KnownOperations.LISTED.isMissing(kind)) {
             assertThat(inAction || impossible)
                     .as("%s has an entry, so it needs its name in KnownOperations", kind)
                     .isFalse();

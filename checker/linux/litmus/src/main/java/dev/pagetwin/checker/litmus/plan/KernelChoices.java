@@ -11,7 +11,7 @@ import java.util.function.Predicate;
  * that the model does not have. A litmus test follows the usual policy of one release. The command {@code conform},
  * which checks a real kernel against the model, allows every policy.
  */
-public interface Choosing {
+public interface KernelChoices {
     /** Which other pages a swap fault may read along with the faulting page. Shmem has no readahead by address. */
     enum ReadaheadMode {
         NONE,
@@ -20,7 +20,7 @@ public interface Choosing {
     }
 
     /** Whether the kernel's release can perform this operation of the specification. */
-    boolean takes(Op op);
+    boolean hasOperation(Op op);
 
     /**
      * Whether plans offer every choice that the kernel's policy could make, such as skipping a folio in
@@ -29,7 +29,7 @@ public interface Choosing {
     boolean triesEveryPolicy();
 
     /** True to follow the policy of Linux 7.3, and false to follow Linux 6.12. */
-    boolean isRecent();
+    boolean followsLinux73();
 
     /** Whether an allocation may fail now. */
     boolean injectsFailure();
@@ -68,15 +68,15 @@ public interface Choosing {
      * Whether the run has met this limit, a known difference between the model and Linux, before. If so, some results
      * are already reported as unknown, and a plan can skip a choice that only affects these results.
      */
-    default boolean hasMet(PlanLimit limit) {
+    default boolean hasMetLimit(PlanLimit limit) {
         return false;
     }
 
     /** Offers every policy, and injects no failures. */
-    static Choosing everyPolicy(Predicate<Op> kernelHasOperation) {
-        return new Choosing() {
+    static KernelChoices everyPolicy(Predicate<Op> kernelHasOperation) {
+        return new KernelChoices() {
             @Override
-            public boolean takes(Op op) {
+            public boolean hasOperation(Op op) {
                 return kernelHasOperation.test(op);
             }
 
@@ -86,7 +86,7 @@ public interface Choosing {
             }
 
             @Override
-            public boolean isRecent() {
+            public boolean followsLinux73() {
                 return true;
             }
 

@@ -22,10 +22,10 @@ import java.util.stream.Stream;
  * as {@code result=0} or {@code tag=5}. Costs and counters ({@link CallMeasure}) are among the facts only if the test
  * asks for them.
  *
- * @param calls for each call, a map from the name of a fact to its values. A fact has one value for each page or
+ * @param factsByCall for each call, a map from the name of a fact to its values. A fact has one value for each page or
  *     granule, or a single value if all are equal
  */
-public record Answer(List<Map<String, List<String>>> calls) {
+public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
     /** The names of the facts for what a call returns, and for the signal that an access gets. */
     public static final String RESULT = "result", SIGNAL = "signal";
 
@@ -61,7 +61,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
     public static final String SAVED_TAGS = "saved-tags", SWAP_COUNT = "swap-count";
 
     /** The names of the facts that a call shows even if the test does not ask for them. A killed call shows none. */
-    public static List<String> names(Call call) {
+    public static List<String> factNamesShownBy(Call call) {
         List<String> names = new ArrayList<>(List.of(RESULT));
         if (call.type().access()) {
             names.add(SIGNAL);
@@ -79,19 +79,19 @@ public record Answer(List<Map<String, List<String>>> calls) {
 
     /** Returns the values that a call has for a fact. Calls are numbered from 0. The list is never empty. */
     public List<String> values(int call, String fact) {
-        return calls.get(call).getOrDefault(fact, List.of(NOTHING));
+        return factsByCall.get(call).getOrDefault(fact, List.of(NOTHING));
     }
 
     /** Returns this outcome with the given facts removed. */
-    Answer without(Set<Fact> facts) {
+    RunOutcome without(Set<Fact> facts) {
         List<Map<String, List<String>>> kept = new ArrayList<>();
-        calls.forEach(call -> kept.add(new LinkedHashMap<>(call)));
+        factsByCall.forEach(call -> kept.add(new LinkedHashMap<>(call)));
         facts.forEach(fact -> kept.get(fact.call()).remove(fact.name()));
-        return new Answer(kept);
+        return new RunOutcome(kept);
     }
 
     /** Whether two outcomes have the same value wherever both know a fact. */
-    boolean agreesWith(Answer other) {
+    boolean agreesWhereKnown(RunOutcome other) {
         return differencesFrom(other).isEmpty();
     }
 
@@ -99,7 +99,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
      * Finds the most similar of the other outcomes, and returns the facts in which the two differ. The result is empty
      * if any of the other outcomes agrees with this outcome, or if {@code others} is empty.
      */
-    public Set<Fact> differencesFromClosest(List<Answer> others) {
+    public Set<Fact> differencesFromClosest(List<RunOutcome> others) {
         return others.stream()
                 .map(this::differencesFrom)
                 .min(Comparator.comparingInt(Set::size))
@@ -110,9 +110,9 @@ public record Answer(List<Map<String, List<String>>> calls) {
      * The facts for which the two outcomes have different values on some page. An unknown value matches any value, and
      * a fact that only one outcome has is ignored.
      */
-    private Set<Fact> differencesFrom(Answer other) {
+    private Set<Fact> differencesFrom(RunOutcome other) {
         Set<Fact> differences = new LinkedHashSet<>();
-        for (Fact fact : Fact.of(List.of(this))) {
+        for (Fact fact : Fact.allIn(List.of(this))) {
             if (!fact.isIn(other)) {
                 continue;
             }
