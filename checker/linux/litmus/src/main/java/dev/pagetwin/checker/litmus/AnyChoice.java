@@ -20,9 +20,9 @@ import java.util.stream.Collectors;
  * 2 in the file and 3 in the program.
  *
  * @param chosenCalls the chosen calls, in order
- * @param programIndexes for each call of the file, its index in the program. That is {@link Program#NO_CALL} for an {@code any}
- *     line, and for a call that is dropped because it is not defined after the chosen ones. Empty for a test without
- *     {@code any}
+ * @param programIndexes for each call of the file, its index in the program. That is {@link Program#NO_CALL} for an
+ *     {@code any} line, and for a call that is dropped because it is not defined after the chosen ones. Empty for a
+ *     test without {@code any}
  */
 public record AnyChoice(List<Call> chosenCalls, List<Integer> programIndexes) {
     /** The choice of a test without {@code any}. */

@@ -25,8 +25,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The expansion is a depth-first search over the lines of the file:
  *
  * <ol>
- *   <li>{@link #appendLinesFromFile} appends the file's calls up to the next {@code any} line. A call is dropped if, after the
- *       earlier choices, the specification no longer defines its effect.
+ *   <li>{@link #appendLinesFromFile} appends the file's calls up to the next {@code any} line. A call is dropped if,
+ *       after the earlier choices, the specification no longer defines its effect.
  *   <li>{@link #branchAtAnyLine} branches there: it goes on without a call, and with each candidate.
  *   <li>{@link #addCase} turns a complete program into a case.
  * </ol>

@@ -91,8 +91,8 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
      * One comparison of a fact, such as {@code 5:tag=1,2}. The term holds if the comparison is true for at least one of
      * the values. A {@code negated} term holds if it is true for none of them.
      *
-     * @param valuesByVariables the values to compare with. They may depend on variables, so they are keyed by each case's
-     *     assignment of the variables
+     * @param valuesByVariables the values to compare with. They may depend on variables, so they are keyed by each
+     *     case's assignment of the variables
      * @param comparedFact a fact to compare with in place of the values, as in {@code 5:tag=3:tag}; or null
      */
     public record Term(

@@ -11,7 +11,7 @@ import java.util.Set;
 
 /**
  * Names one thing that a call of a litmus test shows, such as its result, the tag that it read, or a bit of a PTE. A
- * test writes it as {@code 5:tag}. The fact's values are in an {@link RunOutcome}, which is the outcome of one run.
+ * test writes it as {@code 5:tag}. The fact's values are in a {@link RunOutcome}, which is the outcome of one run.
  *
  * @param call the index of the call, from 0
  */

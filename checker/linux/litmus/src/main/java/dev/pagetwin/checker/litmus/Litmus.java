@@ -48,7 +48,8 @@ import java.util.stream.Collectors;
  * @param callTexts the text of each call, with its variables
  * @param cases one for each combination of the variables' values, and each choice of {@code any}
  * @param claims the lines {@code require}, {@code forbid}, {@code exists} and {@code assume}
- * @param partlyRunnableFamilies the families of which only some cases can run. A family is identified by the values of its variables
+ * @param partlyRunnableFamilies the families of which only some cases can run. A family is identified by the values of
+ *     its variables
  */
 public record Litmus(
         String name,

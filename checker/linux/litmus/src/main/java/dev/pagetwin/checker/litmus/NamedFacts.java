@@ -16,8 +16,8 @@ import java.util.function.BiFunction;
  * shows anyway.
  *
  * @param named the facts of its {@code show} lines and claims
- * @param narrowedObserveCalls the indexes of the {@code observe} calls that a {@code show} line names. Their outcome is narrowed to
- *     the named facts
+ * @param narrowedObserveCalls the indexes of the {@code observe} calls that a {@code show} line names. Their outcome is
+ *     narrowed to the named facts
  */
 public record NamedFacts(List<Fact> named, List<Integer> narrowedObserveCalls) {
     static final NamedFacts NONE = new NamedFacts(List.of(), List.of());

@@ -65,8 +65,8 @@ public record Sizes(int pageSize) {
     }
 
     /**
-     * Like {@link #evaluateAsPages}, but returns a folio order. An expression with {@code cont} or {@code pmd} is a size, and is
-     * converted to its order: {@code cont} gives 4 with 4K pages. A plain number is an order already.
+     * Like {@link #evaluateAsPages}, but returns a folio order. An expression with {@code cont} or {@code pmd} is a
+     * size, and is converted to its order: {@code cont} gives 4 with 4K pages. A plain number is an order already.
      *
      * @throws IllegalArgumentException if no folio has that size
      */
@@ -98,7 +98,10 @@ public record Sizes(int pageSize) {
                 .collect(Collectors.joining(","));
     }
 
-    /** Applies {@link #evaluateAsPages} or {@link #evaluateAsOrder} to each value of a list, and to each end of its ranges. */
+    /**
+     * Applies {@link #evaluateAsPages} or {@link #evaluateAsOrder} to each value of a list, and to each end of its
+     * ranges.
+     */
     static String mapValues(String list, UnaryOperator<String> compute) {
         return VALUE_IN_LIST.matcher(list)
                 .replaceAll(value -> Matcher.quoteReplacement(compute.apply(value.group())));

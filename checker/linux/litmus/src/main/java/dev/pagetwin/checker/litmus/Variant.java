@@ -14,7 +14,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code fail-nth=*}, for each role of the threads in a race, and for one or two CPUs. A variant may add or reorder
  * calls.
  *
- * @param callNumbers for each call of the case, its number in {@code program}, from 1. Empty if the run gives no outcome
+ * @param callNumbers for each call of the case, its number in {@code program}, from 1. Empty if the run gives no
+ *     outcome
  * @param sweptDelayCall the index of the call with {@code delay=*}, or {@link Program#NO_CALL}
  */
 public record Variant(Program program, List<Integer> callNumbers, int sweptDelayCall) {

@@ -8,8 +8,8 @@ import java.util.List;
  * of each call, and {@link Plans} has the combinators from which plans are built.
  *
  * <p>To run a plan, ask for its {@link #nextMoves}, pick one, apply that move's operation, and continue with the move's
- * {@link PlanMove#remainingPlan}. A plan is immutable, and looks at the machine anew before each operation, so another task may
- * change the machine in between.
+ * {@link PlanMove#remainingPlan}. A plan is immutable, and looks at the machine anew before each operation, so another
+ * task may change the machine in between.
  */
 @FunctionalInterface
 public interface Plan {

@@ -122,7 +122,8 @@ public final class CaseRunner {
                     result.failures().get(0).bounds(), result.failures().get(0).ops());
         }
         for (Map.Entry<RunOutcome, CaseResult.Runs> runs : result.outcomes().entrySet()) {
-            // asWritten() renumbers the outcome's calls as in the test's file. witness() is a run with that outcome.
+            // renumberedAsInFile() renumbers the outcome's calls as in the test's file. witness() is a run with that
+            // outcome.
             if (!test.breaksAssumption(testCase, testCase.anyChoice().renumberedAsInFile(runs.getKey()))) {
                 return runs.getValue().witness();
             }

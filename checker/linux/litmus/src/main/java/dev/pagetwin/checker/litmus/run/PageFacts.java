@@ -132,7 +132,7 @@ final class PageFacts {
     private boolean seemsExclusive(Va va, Pfn page) {
         boolean pageIsExclusive = m.mappings(page) == 1;
         boolean headIsExclusive = m.mm(mm).pmdMapped(va) ? m.mappings(m.head(page)) == 1 : pageIsExclusive;
-        // isRecent() is true for 7.3. Asking forces the run to pick a release, so ask only if the answer matters.
+        // Asking for the release forces the run to pick a release, so ask only if the answer matters.
         boolean goesByHead = pageIsExclusive != headIsExclusive && choosing.followsLinux73();
         return goesByHead ? headIsExclusive : pageIsExclusive;
     }

@@ -49,7 +49,8 @@ final class ReachedLimits {
     }
 
     /**
-     * The value of a fact, or {@link RunOutcome#UNKNOWN} if a limit touches it. Any limit may change a cost or a counter.
+     * The value of a fact, or {@link RunOutcome#UNKNOWN} if a limit touches it. Any limit may change a cost or a
+     * counter.
      *
      * @param isInSwap whether the fact is that of a page with a swap slot and no present PTE
      */

@@ -17,8 +17,8 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The {@link KernelChoices} of one run of a litmus test: it tells the plan of each call (the operations that Linux takes for
- * it) how Linux 6.12 or 7.3 behaves by default.
+ * The {@link KernelChoices} of one run of a litmus test: it tells the plan of each call (the operations that Linux
+ * takes for it) how Linux 6.12 or 7.3 behaves by default.
  *
  * <p>The release is chosen lazily, at the first point where the two differ. That choice goes through {@link Decisions},
  * which schedules another run for the other release. In most tests the two releases never differ, so they need only one

@@ -36,7 +36,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 record WholeCall(Call call) implements Moves.Move {
     /** Decides where Linux has a choice: every operation is available, and the policy is that of the newest release. */
-    private static final KernelChoices USUAL_CHOICES = new UsualChoices(op -> true, /* isRecent= */ true);
+    private static final KernelChoices USUAL_CHOICES = new UsualChoices(op -> true, /* isLinux73= */ true);
 
     /**
      * Matches an argument's value that is written as the live page writes it in a step. That is an address such as

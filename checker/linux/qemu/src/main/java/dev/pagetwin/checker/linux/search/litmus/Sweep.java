@@ -30,8 +30,8 @@ import java.util.stream.Collectors;
 
 /**
  * Runs a litmus test on one kernel, and holds its results, which are one {@link Column} of the report's table. A litmus
- * test has several cases, each a short program. The <em>outcome</em> of a run, an {@link RunOutcome}, is the set of values
- * that the test asks to see.
+ * test has several cases, each a short program. The <em>outcome</em> of a run, a {@link RunOutcome}, is the set of
+ * values that the test asks to see.
  *
  * <p>{@link #run} lets {@link SweepPhases} run each case. A race with {@code delay=*} runs many times, with its call
  * preempted after another number of instructions each time. To compare two kernels, a caller runs a sweep on each, and

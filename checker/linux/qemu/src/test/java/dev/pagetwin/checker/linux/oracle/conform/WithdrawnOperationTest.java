@@ -51,7 +51,7 @@ class WithdrawnOperationTest {
                 .filter(standard -> standard.name().equals(name))
                 .findFirst()
                 .orElseThrow();
-        Conformance conformance = new Conformance(linux, new UsualChoices(model, /* isRecent= */ true), Progress.NONE);
+        Conformance conformance = new Conformance(linux, new UsualChoices(model, /* isLinux73= */ true), Progress.NONE);
         conformance.search(new KernelWorkload(
                 name, workload.start(), workload.calls(), 3, workload.everyPolicy(), /* recorded= */ false));
         return ConformanceReport.of(conformance, LinuxRelease.LINUX_7_3).unlisted();
