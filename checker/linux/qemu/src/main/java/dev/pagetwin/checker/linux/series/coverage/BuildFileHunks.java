@@ -71,7 +71,7 @@ final class BuildFileHunks {
                 sites.add(new ProbedLine(line, probe, /* folded= */ false));
             }
         }
-        return new HunkProbes(change, hunk, sites, /* deletion= */ false);
+        return new HunkProbes(change, hunk, sites, /* onlyDeletes= */ false);
     }
 
     /**

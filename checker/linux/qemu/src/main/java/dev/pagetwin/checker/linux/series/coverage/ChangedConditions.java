@@ -4,6 +4,7 @@ import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
 import dev.pagetwin.checker.linux.series.coverage.binary.SourceLine;
+import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashSet;

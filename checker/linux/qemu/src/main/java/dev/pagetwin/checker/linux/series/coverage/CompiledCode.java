@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.series.coverage;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
+import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -42,7 +43,7 @@ final class CompiledCode {
         return tree.compiledPaths().contains(file.path()) && !isLeftOut(file, line);
     }
 
-    /** Whether a line is in an {@code #if} branch that the preprocessor has left out. */
+    /** Whether a line is in an {@code #if} arm that the preprocessor has left out. */
     boolean isLeftOut(SourceFile file, int line) {
         return conditionals(file).isLeftOut(line);
     }
@@ -58,7 +59,20 @@ final class CompiledCode {
     }
 
     /**
-     * Whether it is unknown if a definition was compiled. For example, both branches of an {@code #if} define the same
+     * Returns the instructions of a statement or condition that is to stand in for a line. The result is {@link
+     * Probe#NOTHING_TO_RUN} for any other kind of unit. It is also {@code NOTHING_TO_RUN} if an {@code #if} could leave
+     * out the line and keep the unit, since the unit then proves nothing about the line.
+     */
+    Probe standInCode(SourceFile file, Unit unit, int line) {
+        boolean isCode = unit.is(Unit.Kind.STATEMENT, Unit.Kind.CONTROL) && !unit.doesNothing();
+        if (isCode && isCompiledWhenever(file, unit, line)) {
+            return probeOfLines(file.path(), unit.first(), unit.last());
+        }
+        return Probe.NOTHING_TO_RUN;
+    }
+
+    /**
+     * Whether it is unknown if a definition was compiled. For example, both arms of an {@code #if} define the same
      * macro, and the condition of the {@code #if} cannot be evaluated.
      */
     boolean isAmbiguousDefinition(SourceFile file, Unit unit) {
@@ -68,7 +82,7 @@ final class CompiledCode {
                         && !isCompiledWhenever(file, other, unit.first()));
     }
 
-    /** Returns the {@code #if} branches of a file, which tell the lines that the preprocessor has left out. */
+    /** Returns the {@code #if} armes of a file, which tell the lines that the preprocessor has left out. */
     Conditionals conditionals(SourceFile file) {
         return conditionalsByPath.computeIfAbsent(file.path(), unused -> Conditionals.of(file, table, tree.enabledOptions()));
     }

@@ -32,17 +32,17 @@ record Conditionals(List<Arm> arms) {
 
     static Conditionals of(SourceFile file, LineTable table, Set<String> options) {
         List<Arm> arms = new ArrayList<>();
-        BitSet code = table.linesWithCode(file.path());
+        BitSet linesWithCode = table.linesWithCode(file.path());
         for (IfSection section : IfSection.in(file)) {
-            arms.addAll(arms(section, code, options));
+            arms.addAll(arms(section, linesWithCode, options));
         }
         return new Conditionals(arms);
     }
 
     /**
-     * The arms between an {@code #if} and its {@code #endif}. An arm with a line in {@code code} was certainly built.
+     * The arms between an {@code #if} and its {@code #endif}. An arm with code was certainly built.
      */
-    private static List<Arm> arms(IfSection section, BitSet code, Set<String> options) {
+    private static List<Arm> arms(IfSection section, BitSet linesWithCode, Set<String> options) {
         List<Arm> arms = new ArrayList<>();
         // Whether an earlier arm of this section was built.
         Truth earlierArmBuilt = Truth.NO;
@@ -50,12 +50,12 @@ record Conditionals(List<Arm> arms) {
         for (IfSection.Arm arm : section.arms()) {
             Formula conditionHolds = Formula.parse(arm.condition(), /* expectedValue= */ true);
             Truth condition = conditionHolds.evaluate(options);
-            boolean hasCode = !code.get(arm.first(), arm.last()).isEmpty();
+            boolean hasCode = !linesWithCode.get(arm.first(), arm.last()).isEmpty();
             Truth built = hasCode ? Truth.YES : earlierArmBuilt.not().and(condition);
             List<Formula> guard = new ArrayList<>(negatedEarlierConditions);
             guard.add(conditionHolds);
-            Reason absence = whyLeftOut(new Formula.All(guard), options, earlierArmBuilt == Truth.YES);
-            arms.add(new Arm(arm.first(), arm.last(), built, absence));
+            Reason whyLeftOut = whyLeftOut(new Formula.All(guard), options, earlierArmBuilt == Truth.YES);
+            arms.add(new Arm(arm.first(), arm.last(), built, whyLeftOut));
             negatedEarlierConditions.add(Formula.parse(arm.condition(), /* expectedValue= */ false));
             // A header is compiled both as C and as assembly, so after a test of __ASSEMBLY__ later arms may be built
             // too.
@@ -78,7 +78,8 @@ record Conditionals(List<Arm> arms) {
         }
         // An empty optional means that enabling more options cannot build the arm. An example is the #else of an #ifdef
         // whose option is enabled.
-        return Reason.of(isEarlierArmBuilt || missingOptions.isEmpty() ? Reason.Kind.ELSE : Reason.Kind.IFDEF, List.of());
+        boolean isInactiveElse = isEarlierArmBuilt || missingOptions.isEmpty();
+        return Reason.of(isInactiveElse ? Reason.Kind.ELSE : Reason.Kind.IFDEF, List.of());
     }
 
     /** Whether the place just before this line was left out. */

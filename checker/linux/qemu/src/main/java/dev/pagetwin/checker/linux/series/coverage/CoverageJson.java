@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
 import dev.pagetwin.checker.common.report.Json;
+import dev.pagetwin.checker.linux.series.coverage.knob.Knob;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

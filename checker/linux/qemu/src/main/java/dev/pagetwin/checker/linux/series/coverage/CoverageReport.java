@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.series.coverage;
 
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.linux.series.coverage.knob.Knob;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.series.coverage;
 
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

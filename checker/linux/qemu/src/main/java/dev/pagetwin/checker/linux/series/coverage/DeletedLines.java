@@ -42,13 +42,13 @@ public final class DeletedLines {
         this.reversedSeries = reversedSeries;
         // Only the lines matter here, and not whether they ran, so an empty set of executed instructions is passed.
         // Both lists have the same hunks in the same order.
-        List<HunkCoverage> newHunks = patched.measureLinesOnly(new BitSet()).hunks();
-        List<HunkCoverage> oldHunks = reversedSeries.measureLinesOnly(new BitSet()).hunks();
-        for (int i = 0; i < newHunks.size(); i++) {
+        List<HunkCoverage> patchedHunks = patched.measureLinesOnly(new BitSet()).hunks();
+        List<HunkCoverage> reversedHunks = reversedSeries.measureLinesOnly(new BitSet()).hunks();
+        for (int i = 0; i < patchedHunks.size(); i++) {
             // Rewritten lines are measured in the patched kernel. The lines of a removed function are left out too,
             // because the deleted calls to it are measured.
-            if (losesCode(oldHunks.get(i), newHunks.get(i))) {
-                requiredLines.addAll(oldHunks.get(i).lines().stream()
+            if (losesCode(reversedHunks.get(i), patchedHunks.get(i))) {
+                requiredLines.addAll(reversedHunks.get(i).lines().stream()
                         .filter(patched::hasFunctionOf)
                         .map(ChangedLine::sourceLine)
                         .toList());
@@ -57,18 +57,21 @@ public final class DeletedLines {
     }
 
     /** Whether a hunk removes code: it has code in the base, and less or none in the patched kernel. */
-    private static boolean losesCode(HunkCoverage before, HunkCoverage after) {
-        return !before.onlyDeletes()
-                && (after.onlyDeletes() || before.lines().size() > after.lines().size());
+    private static boolean losesCode(HunkCoverage reversedHunk, HunkCoverage hunk) {
+        // If the reversed hunk only deletes, then the hunk itself only adds.
+        boolean hasCodeInBase = !reversedHunk.onlyDeletes();
+        boolean hasLessCodeAfterwards =
+                hunk.onlyDeletes() || reversedHunk.lines().size() > hunk.lines().size();
+        return hasCodeInBase && hasLessCodeAfterwards;
     }
 
     /** The instructions of the deleted lines that have not run, given the instructions that the base has run. */
     public BitSet instructionsNotRun(BitSet executed) {
-        return requiredLines.isEmpty() ? new BitSet() : missedIn(reversedSeries.measure(executed));
+        return requiredLines.isEmpty() ? new BitSet() : instructionsNotRunIn(reversedSeries.measure(executed));
     }
 
     /** Returns the instructions of the deleted lines that never ran according to a report on the base. */
-    private BitSet missedIn(CoverageReport ofBase) {
+    private BitSet instructionsNotRunIn(CoverageReport ofBase) {
         return reversedSeries.instructions(ofBase.lines().stream()
                 .filter(line -> line.status() == Status.NEVER_RAN && requiredLines.contains(line.sourceLine()))
                 .toList());
@@ -93,7 +96,7 @@ public final class DeletedLines {
         base.boot(executed);
         // Start with the fast measurement. The full measurement also exempts unreachable lines, but it takes longer
         // than running the first few programs. Those programs usually run all the lines anyway.
-        BitSet missed = missedIn(reversedSeries.measureLinesOnly(executed));
+        BitSet missed = instructionsNotRunIn(reversedSeries.measureLinesOnly(executed));
         for (int i = 0; i < programs.size(); i++) {
             if (missed.isEmpty() || context.stop().shouldStop()) {
                 break;
@@ -122,9 +125,9 @@ public final class DeletedLines {
         List<HunkCoverage> hunks = new ArrayList<>();
         for (int i = 0; i < report.hunks().size(); i++) {
             HunkCoverage hunk = report.hunks().get(i);
-            HunkCoverage oldHunk = ofBase.hunks().get(i);
+            HunkCoverage reversedHunk = ofBase.hunks().get(i);
             // If the reversed hunk only deletes, the series' hunk only adds, and has no deleted lines.
-            hunks.add(oldHunk.onlyDeletes() ? hunk : hunk.withDeleted(countedAsDeleted(oldHunk.lines())));
+            hunks.add(reversedHunk.onlyDeletes() ? hunk : hunk.withDeleted(countedAsDeleted(reversedHunk.lines())));
         }
         List<Gap> gaps = new ArrayList<>();
         for (Gap gap : ofBase.gaps()) {

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.series.coverage;
 
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import java.util.List;
 import java.util.Optional;
 

@@ -19,12 +19,12 @@ record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<ProbedLine> lin
     record ProbedLine(int line, Probe probe, boolean folded) {}
 
     static HunkProbes withoutCode(Series.FileChange file, Series.Hunk hunk) {
-        return new HunkProbes(file, hunk, List.of(), /* deletion= */ false);
+        return new HunkProbes(file, hunk, List.of(), /* onlyDeletes= */ false);
     }
 
     static HunkProbes ofDeletion(Series.FileChange file, Series.Hunk hunk, ProbedLine around) {
         return new HunkProbes(
-                file, hunk, around.probe.equals(Probe.NOTHING_TO_RUN) ? List.of() : List.of(around), /* deletion= */ true);
+                file, hunk, around.probe.equals(Probe.NOTHING_TO_RUN) ? List.of() : List.of(around), /* onlyDeletes= */ true);
     }
 
     String path() {

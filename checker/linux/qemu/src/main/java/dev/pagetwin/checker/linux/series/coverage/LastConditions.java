@@ -4,6 +4,8 @@ import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.common.csyntax.Unit.Kind;
+import dev.pagetwin.checker.linux.series.coverage.source.ExecutedSource;
+import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;

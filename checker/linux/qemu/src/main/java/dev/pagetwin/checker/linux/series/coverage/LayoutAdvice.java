@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
 import dev.pagetwin.checker.linux.series.coverage.binary.SourceLine;
+import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,14 +8,13 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * Finds nearby code whose execution can stand in for a source line that has no instructions of its own. There are three
- * cases:
+ * Finds nearby code whose execution can stand in for a changed line that is not in the binary. {@link SourceHunks} uses
+ * it in two cases:
  *
  * <ul>
  *   <li>{@link #probeOfFoldedLine}: the compiler has merged the line into other code. In {@code if (err) return;}, the
  *       test of {@code err} stands in for the {@code return}.
- *   <li>{@link #probeOfCodeAround}: the series has deleted the line.
- *   <li>{@link #probeOfNeighbour}: any other statement or label, for which a statement of the same block stands in.
+ *   <li>{@link #probeOfCodeAround}: the series has deleted the line. A remaining statement of the same block stands in.
  * </ul>
  *
  * <p>An {@code index} is a position in the file's list of {@link Unit}s, and a unit's depth is the number of blocks
@@ -62,7 +61,7 @@ final class NearbyProbes {
         boolean hasLeftElseBranch = false;
         for (int i = index - 1; i >= 0; i--) {
             Unit unit = units.get(i);
-            Probe probe = standInCode(file, unit, line);
+            Probe probe = code.standInCode(file, unit, line);
             if (hasLeftElseBranch && unit.depth() >= target.depth()) {
                 continue;
             }
@@ -110,7 +109,8 @@ final class NearbyProbes {
             }
             if (unit.depth() > 0) {
                 // The deletion was inside a block.
-                return probeOfNeighbour(file, headOfEmptiedBranch(file.units(), i), line, /* standsInForDeletion= */ true);
+                int start = headOfEmptiedBranch(file.units(), i);
+                return new NeighbourSearch(probes, code, file, line, /* isForDeletedCode= */ true).startingAt(start);
             }
             if (unit.is(Kind.SIGNATURE)) {
                 // The deletion was between two functions.
@@ -142,80 +142,6 @@ final class NearbyProbes {
                 .takeWhile(unit -> unit.depth() >= depth)
                 .allMatch(isFiller);
         return restOfBlockIsEmpty ? head : index;
-    }
-
-    /**
-     * Returns the instructions of the nearest compiled statement of the same block, looking first forwards and then
-     * backwards. The search stops at a label and at the bounds of the block, since code beyond them can run although
-     * {@code line} does not.
-     *
-     * @param index the unit at which the search starts
-     * @param line the line for which the neighbour will stand in
-     * @param standsInForDeletion whether the neighbour stands in for deleted code. Otherwise the backward search stops
-     *     at a jump such as {@code return}, because the jump does not lead to the line
-     */
-    Probe probeOfNeighbour(SourceFile file, int index, int line, boolean standsInForDeletion) {
-        Probe following = nextNeighbour(file, index, line);
-        return following.hasInstructions() ? following : previousNeighbour(file, index, line, standsInForDeletion);
-    }
-
-    /** The forward half of {@link #probeOfNeighbour}. The unit at {@code index} is included. */
-    private Probe nextNeighbour(SourceFile file, int index, int line) {
-        List<Unit> units = file.units();
-        int depth = units.get(index).depth();
-        for (Unit unit : units.subList(index, units.size())) {
-            boolean closesBlock = unit.is(Kind.CLOSE) && unit.depth() == depth;
-            if (endsNeighbourSearch(unit, depth) || closesBlock) {
-                break;
-            }
-            Probe probe = standInCode(file, unit, line);
-            if (probe.hasInstructions()) {
-                return probe;
-            }
-        }
-        return Probe.OPTIMISED_AWAY;
-    }
-
-    /** The backward half of {@link #probeOfNeighbour}. If it reaches the signature, the whole function stands in. */
-    private Probe previousNeighbour(SourceFile file, int index, int line, boolean standsInForDeletion) {
-        List<Unit> units = file.units();
-        int depth = units.get(index).depth();
-        for (int i = index - 1; i >= 0; i--) {
-            Unit unit = units.get(i);
-            if (unit.is(Kind.SIGNATURE) && code.isCompiledWhenever(file, unit, line)) {
-                return probes.probeOfFunction(file, file.function(i));
-            }
-            if (endsNeighbourSearch(unit, depth) || (!standsInForDeletion && unit.jumps())) {
-                break;
-            }
-            Probe probe = standInCode(file, unit, line);
-            if (unit.depth() == depth && probe.hasInstructions()) {
-                return probe;
-            }
-        }
-        return Probe.OPTIMISED_AWAY;
-    }
-
-    /**
-     * Whether the search for a neighbour must stop at a unit: a label, a function's signature, or a unit outside the
-     * block at this depth.
-     */
-    private static boolean endsNeighbourSearch(Unit unit, int depth) {
-        boolean isInOuterBlock = unit.depth() > 0 && unit.depth() < depth;
-        return unit.is(Kind.LABEL, Kind.SIGNATURE) || isInOuterBlock;
-    }
-
-    /**
-     * Returns the instructions of a statement or condition that is to stand in for a line. The result is {@link
-     * Probe#NOTHING_TO_RUN} for any other kind of unit. It is also {@code NOTHING_TO_RUN} if an {@code #if} could leave
-     * out the line and keep the unit, since the unit then proves nothing about the line.
-     */
-    private Probe standInCode(SourceFile file, Unit unit, int line) {
-        boolean isCode = unit.is(Kind.STATEMENT, Kind.CONTROL) && !unit.doesNothing();
-        if (isCode && code.isCompiledWhenever(file, unit, line)) {
-            return code.probeOfLines(file.path(), unit.first(), unit.last());
-        }
-        return Probe.NOTHING_TO_RUN;
     }
 
     /** Returns the indexes of the units on a line and on all later lines. */

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.series.coverage;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.common.csyntax.Unit.Kind;
+import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
@@ -18,7 +19,7 @@ import java.util.OptionalInt;
  *   <li>for a macro, variable or type, the code that uses it ({@link DefinitionUses});
  *   <li>for a function's signature, its body;
  *   <li>for an {@code #if}, the code that it encloses;
- *   <li>for a statement or label, a neighbouring statement ({@link NearbyProbes}).
+ *   <li>for a statement or label, a neighbouring statement ({@link NeighbourSearch}).
  * </ul>
  *
  * <p>If nothing can stand in, the probe has no instructions and carries the reason.
@@ -87,14 +88,14 @@ final class Probes {
         // A label or a bare "else" runs when the unit after it does.
         boolean introducesNext = unit.is(Kind.LABEL) || unit.words().equals(List.of("else"));
         int start = introducesNext && index + 1 < file.units().size() ? index + 1 : index;
-        return nearby().probeOfNeighbour(file, start, unit.first(), /* standsInForDeletion= */ false);
+        return new NeighbourSearch(this, code, file, unit.first(), /* isForDeletedCode= */ false).startingAt(start);
     }
 
-    /** Returns the probe for {@code #if}, {@code #else} or the like: the code of the branches that it delimits. */
+    /** Returns the probe for {@code #if}, {@code #else} or the like: the code of the arms that it opens or closes. */
     private Probe probeOfDirective(SourceFile file, Unit unit) {
         return Probe.union(code.conditionals(file).arms().stream()
-                .filter(branch -> branch.first() == unit.first() || branch.last() == unit.first())
-                .map(branch -> code.probeOfLines(file.path(), branch.first(), branch.last())));
+                .filter(arm -> arm.first() == unit.first() || arm.last() == unit.first())
+                .map(arm -> code.probeOfLines(file.path(), arm.first(), arm.last())));
     }
 
     /** Returns the probe for the whole function that contains a line. */

@@ -1,16 +1,14 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
-import dev.pagetwin.checker.linux.series.coverage.binary.KernelCallGraph;
 import dev.pagetwin.checker.linux.series.coverage.binary.SourceLine;
-import java.util.ArrayList;
+import dev.pagetwin.checker.linux.series.coverage.knob.KnobDeclaration;
+import dev.pagetwin.checker.linux.series.coverage.source.ExecutorSource;
+import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -21,9 +19,7 @@ import java.util.function.Predicate;
  * The <em>guest</em> is the virtual machine of the tests, and the <em>executor</em> is the program in it that makes all
  * calls. {@link ExecutorSource} knows which system calls the executor makes, and which files it opens.
  *
- * <p>The search goes from the code to its callers, then to the callers of those, and so on. Direct calls are read from
- * the binary ({@link KernelCallGraph}). Where a function's address is taken, or it has no instructions, the search
- * follows its name through the source. The code is unreachable if every chain has a dead end:
+ * <p>A {@link CallerSearch} follows each chain of callers. The code is unreachable if every chain has a dead end:
  *
  * <ul>
  *   <li>a function that nothing refers to, or
@@ -34,8 +30,6 @@ import java.util.function.Predicate;
  * as reachable code names the table.
  */
 final class Reachability {
-    /** A name that occurs in this many files is assumed to be in use, without further search. */
-    private static final int MAX_FILES = 12;
 
     private final PatchedTree tree;
     private final LineTable table;
@@ -62,7 +56,7 @@ final class Reachability {
     /** Returns why no copy of a function can run, including its inlined copies. Empty if the function may run. */
     Optional<Reason> whyUnreachable(SourceFunction function) {
         return reasonByFunction.computeIfAbsent(new SourceLine(function.path(), function.first()), start -> {
-            CallerSearch search = new CallerSearch();
+            CallerSearch search = newSearch();
             return search.canRunFunction(function) ? Optional.<Reason>empty() : search.reasonFromDeadEnds();
         });
     }
@@ -70,199 +64,13 @@ final class Reachability {
     /** Returns why none of these instructions can run. Empty if at least one may run. */
     Optional<Reason> whyUnreachable(Set<Integer> instructions) {
         return reasonByInstructions.computeIfAbsent(instructions, code -> {
-            CallerSearch search = new CallerSearch();
+            CallerSearch search = newSearch();
             return search.canRunInstructions(code) ? Optional.<Reason>empty() : search.reasonFromDeadEnds();
         });
     }
 
-    /**
-     * One search from callee to caller. Its methods return true as soon as they find a way for the guest to run the
-     * code, and note each dead end on the way.
-     */
-    private final class CallerSearch {
-        /** The functions of the binary that the search has visited. */
-        private final Set<KernelCallGraph.Node> seenFunctions = new HashSet<>();
-        /** The names that the search has followed through the source, each as {@code PATH:NAME}. */
-        private final Set<String> seenNames = new HashSet<>();
-        /** The dead ends at functions that nothing refers to. */
-        private final List<String> uncalledFunctions = new ArrayList<>();
-        /** The dead ends at system calls and files. The list is used only if the guest uses none of them. */
-        private final List<String> unusedInterfaces = new ArrayList<>();
-
-        /** Returns the reason to report after a search that found no way in. */
-        Optional<Reason> reasonFromDeadEnds() {
-            if (!unusedInterfaces.isEmpty()) {
-                return Optional.of(Reason.of(Reason.Kind.UNUSED_INTERFACE, unusedInterfaces));
-            }
-            return uncalledFunctions.isEmpty() ? Optional.empty() : Optional.of(Reason.of(Reason.Kind.NO_CALLER, uncalledFunctions));
-        }
-
-        /**
-         * Whether the guest may run a function. If the function has no instructions, the source is searched for uses of
-         * its name instead.
-         */
-        boolean canRunFunction(SourceFunction function) {
-            Set<Integer> code = table.instructions(function);
-            return code.isEmpty()
-                    ? canReachUseOf(
-                            function.name(), tree.patchedFile(function.path()), function.local(), /* expectsUse= */ false)
-                    : canRunInstructions(code);
-        }
-
-        /**
-         * Whether the guest may run one of these instructions. Collects their functions and all direct and indirect
-         * callers, and checks whether any of these functions ran or is an entry point.
-         */
-        boolean canRunInstructions(Set<Integer> instructions) {
-            if (instructions.stream().anyMatch(executed::get)) {
-                return true;
-            }
-            List<KernelCallGraph.Node> queue = new ArrayList<>();
-            for (int instruction : instructions) {
-                KernelCallGraph.Node function = tree.callGraph().at(instruction).orElse(null);
-                if (function == null) {
-                    // The instruction is in no known function, so nothing can be proved.
-                    return true;
-                }
-                enqueue(function, queue);
-            }
-            // The queue grows in this loop, until it has all callers.
-            for (int i = 0; i < queue.size(); i++) {
-                KernelCallGraph.Node function = queue.get(i);
-                boolean hasRun = !executed.get(function.first, function.end).isEmpty();
-                if (hasRun) {
-                    return true;
-                }
-                function.callers.forEach(caller -> enqueue(caller, queue));
-            }
-            return queue.stream().anyMatch(this::isUsableEntryPoint);
-        }
-
-        private void enqueue(KernelCallGraph.Node function, List<KernelCallGraph.Node> queue) {
-            if (seenFunctions.add(function)) {
-                queue.add(function);
-            }
-        }
-
-        /**
-         * Whether the guest may enter a function other than by a direct call: as a system call, or through a pointer.
-         */
-        private boolean isUsableEntryPoint(KernelCallGraph.Node node) {
-            if (!node.systemCalls.isEmpty()) {
-                // The function of a system call has a name such as __arm64_sys_madvise.
-                unusedInterfaces.add("the system call " + node.name.replaceFirst(".*?sys_", ""));
-                return node.systemCalls.stream().anyMatch(ExecutorSource::makesSystemCall);
-            }
-            // The source files from which the function's instructions come.
-            Set<String> paths = table.paths(node.first, node.end);
-            // Code without line information counts as reachable, and so does assembly code: an exception may enter it,
-            // or the code above may fall through into it.
-            if (paths.isEmpty() || paths.stream().anyMatch(path -> path.endsWith(".S"))) {
-                return true;
-            }
-            // The function can only be called directly, and its callers are in the queue already.
-            if (!node.addressTaken) {
-                if (node.callers.isEmpty()) {
-                    uncalledFunctions.add(node.name + "()");
-                }
-                return false;
-            }
-            return canBeCalledThroughPointer(node, paths);
-        }
-
-        /**
-         * Whether the guest may call a function whose address is taken. The source must show who gets the pointer. If
-         * the function's definition is not found in {@code paths}, the function counts as reachable.
-         */
-        private boolean canBeCalledThroughPointer(KernelCallGraph.Node node, Set<String> paths) {
-            SourceFunction definition = paths.stream()
-                    .filter(tree.compiledPaths()::contains)
-                    .flatMap(path -> tree.patchedFile(path).functions().stream())
-                    .filter(function -> function.name().equals(node.name))
-                    .findFirst()
-                    .orElse(null);
-            if (definition == null) {
-                return true;
-            }
-            return canReachUseOf(node.name, tree.patchedFile(definition.path()), definition.local(), /* expectsUse= */ true);
-        }
-
-        /**
-         * Whether the guest may reach a place in the source that names a function, a table or a macro.
-         *
-         * @param definingFile the file that defines the name
-         * @param isStatic whether the name is static, so that only {@code definingFile} can use it
-         * @param expectsUse whether the name should have a use, for example because the binary takes its address. If
-         *     the source shows no use, a macro may have built the name with {@code ##}. The result is then true.
-         */
-        private boolean canReachUseOf(String name, SourceFile definingFile, boolean isStatic, boolean expectsUse) {
-            // A name that the search has followed already can lead to nothing new.
-            if (!seenNames.add(definingFile.path() + ":" + name)) {
-                return false;
-            }
-            List<SourceFile> files = isStatic ? List.of(definingFile) : tree.filesMentioning(name, MAX_FILES);
-            boolean foundUse = false;
-            for (SourceFile file : files) {
-                List<KnobDeclaration> handledFiles = virtualFilesHandledBy(name, file);
-                List<Unit> users = otherUses(file, name, handledFiles);
-                for (KnobDeclaration declaration : handledFiles) {
-                    unusedInterfaces.add(declaration.kind().text() + " " + declaration.name());
-                }
-                // A handler of a file in sysfs or the like can run only if the guest opens that file.
-                if (handledFiles.stream().anyMatch(this::isOpenedByGuest)
-                        || users.stream().anyMatch(unit -> canRunUnit(file, unit))) {
-                    return true;
-                }
-                foundUse |= !handledFiles.isEmpty() || !users.isEmpty();
-            }
-            if (!foundUse) {
-                uncalledFunctions.add(name + "()");
-            }
-            boolean searchWasCutShort = files.size() == MAX_FILES;
-            boolean hasHiddenUse = expectsUse && !foundUse;
-            return searchWasCutShort || hasHiddenUse;
-        }
-
-        /** Returns the files of sysfs, procfs and the like that a source file declares with this handler. */
-        private List<KnobDeclaration> virtualFilesHandledBy(String handler, SourceFile source) {
-            return KnobDeclaration.findAllIn(source).stream()
-                    .filter(declaration -> declaration.isNamedFile() && declaration.hasHandler(handler))
-                    .toList();
-        }
-
-        /**
-         * Returns the units of a file that use a name. Units that an {@code #if} leaves out are skipped, and so are the
-         * units on the lines of the given declarations.
-         */
-        private List<Unit> otherUses(SourceFile file, String name, List<KnobDeclaration> declarations) {
-            return file.units().stream()
-                    .filter(unit -> usesName(unit, name))
-                    .filter(unit -> !compiledCode.isLeftOut(file, unit.first()))
-                    .filter(unit -> !overlapsAny(unit, declarations))
-                    .toList();
-        }
-
-        private boolean overlapsAny(Unit unit, List<KnobDeclaration> declarations) {
-            return declarations.stream().anyMatch(declaration -> unit.overlaps(declaration.line(), declaration.line()));
-        }
-
-        private boolean isOpenedByGuest(KnobDeclaration file) {
-            return isUsedByRun.test(file) || ExecutorSource.mayOpenFile(file.name());
-        }
-
-        /**
-         * Whether the guest may reach a unit (a statement or definition) that uses a name. For a unit in a function,
-         * the function decides. Otherwise the search goes on with the name that the unit defines, such as a table.
-         */
-        private boolean canRunUnit(SourceFile file, Unit user) {
-            Optional<SourceFunction> function = file.functionAt(user.first());
-            if (function.isPresent()) {
-                return canRunFunction(function.get());
-            }
-            boolean isStatic = file.path().endsWith(".c") && user.words().contains("static");
-            // A unit that defines no name, such as an initcall, cannot be followed.
-            return user.name().isEmpty() || canReachUseOf(user.name(), file, isStatic, /* expectsUse= */ true);
-        }
+    private CallerSearch newSearch() {
+        return new CallerSearch(tree, table, compiledCode, executed, isUsedByRun);
     }
 
     /**

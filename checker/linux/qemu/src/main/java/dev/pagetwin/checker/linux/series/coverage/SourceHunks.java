@@ -5,13 +5,13 @@ import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Token;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.series.coverage.HunkProbes.ProbedLine;
+import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.IntStream;
 
@@ -136,11 +136,14 @@ final class SourceHunks {
             lines.removeIf(probed -> probed.probe().equals(Probe.OPTIMISED_AWAY) && isOnlyReindented(hunk, probed.line()));
         }
         if (!lines.isEmpty()) {
-            return new HunkProbes(change, hunk, lines, /* deletion= */ false);
+            return new HunkProbes(change, hunk, lines, /* onlyDeletes= */ false);
         }
         // No added line counts, so the hunk is treated as a deletion.
-        ProbedLine surroundingCode = probedLine(hunk.newFirst(), fileIsBuilt ? aroundDeletion(hunk) : Probe.FILE_NOT_BUILT);
-        return HunkProbes.ofDeletion(change, hunk, new ProbedLine(deletionLine(hunk), surroundingCode.probe(), surroundingCode.folded()));
+        DeletionProbes deletions = new DeletionProbes(before, after, probes);
+        Probe probe = fileIsBuilt ? deletions.probeOf(hunk) : Probe.FILE_NOT_BUILT;
+        ProbedLine standIn = probedLine(hunk.newFirst(), probe);
+        return HunkProbes.ofDeletion(
+                change, hunk, new ProbedLine(deletions.reportedLine(hunk), standIn.probe(), standIn.folded()));
     }
 
     /** Whether an added line has the same tokens as a line that the hunk deletes. */
@@ -151,9 +154,8 @@ final class SourceHunks {
     }
 
     /**
-     * Returns the added lines that count. A definition of several lines counts once. <em>Structural</em>
-     * lines, which have only braces, labels or declarations, would inflate the count. So they count only in a hunk that
-     * adds nothing else.
+     * Returns the added lines that count. A definition of several lines counts once. Lines that have only braces,
+     * labels or declarations would inflate the count, so they count only in a hunk that adds nothing else.
      */
     private List<ProbedLine> addedLines(Series.Hunk hunk) {
         List<ProbedLine> codeLines = new ArrayList<>();
@@ -210,47 +212,5 @@ final class SourceHunks {
         return condition.hasInstructions()
                 ? new ProbedLine(line, condition, /* folded= */ true)
                 : new ProbedLine(line, probe, /* folded= */ false);
-    }
-
-    /**
-     * Returns the line at which a deletion is reported. Normally that is the line before the deletion. If that line is
-     * a condition, the line after the deletion is used instead, because a condition runs even when its block does not.
-     */
-    private int deletionLine(Series.Hunk hunk) {
-        // For a hunk that adds no line, a diff gives the line before the deletion as the start.
-        int previous = Math.max(1, hunk.newStart());
-        boolean opensBlock =
-                after.on(previous, previous).anyMatch(i -> after.units().get(i).is(Unit.Kind.CONTROL));
-        return opensBlock ? hunk.newFirst() : previous;
-    }
-
-    /** Returns the probe for a hunk that only deletes: the code next to it, or the uses of what it defined. */
-    private Probe aroundDeletion(Series.Hunk hunk) {
-        List<Unit> deleted = before.on(hunk.oldFirst(), hunk.oldLast())
-                .mapToObj(before.units()::get)
-                .toList();
-        // Assembly has no blocks, so isInsideCode() cannot tell that a deleted instruction was inside code.
-        boolean deletesAssembly =
-                after.path().endsWith(".S") && deleted.stream().anyMatch(unit -> unit.is(Unit.Kind.STATEMENT));
-        if (deletesAssembly || isInsideCode(hunk.newFirst())) {
-            return probes.nearby().probeOfCodeAround(after, hunk.newFirst());
-        }
-        // A deleted definition leaves something to test only if its name is still in use.
-        return Probe.union(deleted.stream().map(unit -> probes.probeOfUses(after, unit)).filter(Probe::hasInstructions));
-    }
-
-    /** Whether the place just before a line is inside a statement, a block or a function. */
-    private boolean isInsideCode(int line) {
-        // The first unit on or after the line. There is none at the end of the file.
-        OptionalInt nextIndex = after.on(line, Integer.MAX_VALUE).findFirst();
-        if (nextIndex.isEmpty()) {
-            return false;
-        }
-        int index = nextIndex.getAsInt();
-        Unit next = after.units().get(index);
-        boolean inBlock = next.depth() > 0 && !next.is(Unit.Kind.DECLARATION);
-        boolean inUnit = next.first() < line;
-        boolean inFunction = after.function(index).stream().anyMatch(unit -> unit.first() < line);
-        return inUnit || inBlock || inFunction;
     }
 }

@@ -72,12 +72,12 @@ final class HeaderComparison {
     private final Map<String, byte[]> reusableObjects = new TreeMap<>();
     /** Why each object that is not reusable must be compiled, by its path. */
     private final Map<String, String> reasons = new TreeMap<>();
-    /** The new fingerprints that one of the {@link #checkCommands} covers. */
+    /** The new fingerprints that one of the {@link #sampleCommands} covers. */
     private final Set<Long> checkedFingerprints = new HashSet<>();
-    /** The changed headers that one of the {@link #checkCommands} reads. */
+    /** The changed headers that one of the {@link #sampleCommands} reads. */
     private final Set<String> checkedHeaders = new HashSet<>();
     /** The compiler commands of the sample files, which are compiled only to show errors and warnings. */
-    private final List<String> checkCommands = new ArrayList<>();
+    private final List<String> sampleCommands = new ArrayList<>();
 
     /**
      * Prepares the comparison. {@code base} must already have run, and the changed headers must be in the workspace.
@@ -104,9 +104,9 @@ final class HeaderComparison {
         }
         List<CompileCommand> withoutCommonHeaders =
                 commands.stream().filter(command -> command.common() == null).toList();
-        compareAll(withoutCommonHeaders, /* prefix= */ null);
+        compareAll(withoutCommonHeaders, /* commonChange= */ null);
         // Compile the sample files, which shows new errors and warnings in code that no object uses.
-        MakeOutput output = patched.make().runInParallel(checkCommands, "checking the changed headers");
+        MakeOutput output = patched.make().runInParallel(sampleCommands, "checking the changed headers");
         if (output.status() != 0 || WARNING.matcher(output.text()).find()) {
             reusableObjects.keySet().forEach(object -> reasons.put(object, "the headers give an error or a warning"));
             reusableObjects.clear();
@@ -199,7 +199,7 @@ final class HeaderComparison {
         boolean readsUncheckedHeader = checkedHeaders.addAll(after.filesAmong(headers));
         boolean hasUncheckedDeclaration = checkedFingerprints.addAll(fingerprints);
         if (hasUncheckedDeclaration || readsUncheckedHeader) {
-            checkCommands.add(command.diagnosticsCommand());
+            sampleCommands.add(command.diagnosticsCommand());
         }
     }
 

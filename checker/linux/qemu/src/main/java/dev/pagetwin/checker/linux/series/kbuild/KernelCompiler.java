@@ -89,6 +89,7 @@ final class KernelCompiler {
             return false;
         }
         Set<String> mustBeLeftOut = new TreeSet<>(edited);
+        // An edited file that is not compiled into the kernel is harmless only if the config leaves it out.
         mustBeLeftOut.removeIf(path -> KernelJobs.isNeverRunOnHost(path) && hasObject(path));
         if (mustBeLeftOut.isEmpty()) {
             return true;
@@ -108,18 +109,21 @@ final class KernelCompiler {
      * that only a few objects need compiling.
      */
     private int buildImage(KernelJob job, Make make) throws IOException {
-        // HeaderObjects writes a line "STEM.o: REASON" for each object that a changed header affects. Take the stems.
-        // There are no lines if HeaderObjects did not prepare the active set.
-        List<String> objectsToCompile = workspace
-                .activeSet()
-                .get(State.REASONS)
-                .lines()
-                .map(line -> line.split("\\.o: ")[0])
-                .toList();
+        List<String> objectsToCompile = objectsAffectedByHeaders();
         if (objectsToCompile.isEmpty() || objectsToCompile.size() > FEW_FILES) {
             return make.buildImage(likelyBrokenFiles(job));
         }
         return make.buildImageInOnePass(objectsToCompile);
+    }
+
+    /**
+     * Returns the objects that must be compiled because of a changed header, as paths without {@code .o}. The list is
+     * empty if {@link HeaderObjects} did not prepare the active set.
+     */
+    private List<String> objectsAffectedByHeaders() throws IOException {
+        // A line is like "mm/rmap.o: the preprocessor warns".
+        String reasons = workspace.activeSet().get(State.REASONS);
+        return reasons.lines().map(line -> line.split("\\.o: ")[0]).toList();
     }
 
     /**

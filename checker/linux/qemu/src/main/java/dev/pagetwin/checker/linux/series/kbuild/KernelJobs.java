@@ -29,7 +29,7 @@ record KernelJobs(Path tree, Snapshot disk, String release, Series series, Confi
      * The files that a build only compiles into the kernel, and never runs on the host. Any header, and a C file
      * elsewhere, may be part of a host program.
      */
-    private static final Pattern ONLY_COMPILED =
+    private static final Pattern NEVER_RUN_ON_HOST =
             Pattern.compile("(mm|arch/arm64/mm|kernel|block|drivers/block|fs(?!/unicode))/.*\\.c"
                     + "|arch/arm64/(kernel|kvm)/(?!asm-offsets)[^/]*\\.c");
 
@@ -58,8 +58,9 @@ record KernelJobs(Path tree, Snapshot disk, String release, Series series, Confi
         return paths;
     }
 
+    /** Whether a file is only compiled into the kernel, and can be no part of a program that the build runs. */
     static boolean isNeverRunOnHost(String path) {
-        return ONLY_COMPILED.matcher(path).matches();
+        return NEVER_RUN_ON_HOST.matcher(path).matches();
     }
 
     /** Whether a path is a C or assembly file, and not a header or a build file. */
@@ -68,9 +69,9 @@ record KernelJobs(Path tree, Snapshot disk, String release, Series series, Confi
     }
 
     /**
-     * Returns a digest of all code that the series' build may run on the host. That is the base,
-     * and each changed file that is not {@link #isNeverRunOnHost only compiled}. A build can tamper with any object, so
-     * two series may share objects only if they have the same digest.
+     * Returns a digest of all code that the series' build may run on the host: the base, and each changed file that a
+     * host program may use. A build can tamper with any object, so two series may share objects only if they have the
+     * same digest.
      */
     String hostCodeDigest(KernelJob base) throws IOException {
         Set<String> parts = new TreeSet<>(Set.of(base.key()));

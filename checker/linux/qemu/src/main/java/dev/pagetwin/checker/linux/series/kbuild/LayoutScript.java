@@ -52,7 +52,7 @@ record LayoutScript(Workspace workspace, Toolchain tools, Make make) {
                 .reading(
                         workspace.source(),
                         workspace.objects(),
-                        make.compilerWrapper(),
+                        make.commandLines().compilerWrapper(),
                         workspace.writerLock().file())
                 .writing(workspace.recordedSubMakes());
         Subprocess.Result result = new Subprocess(sandbox.wrap(command))

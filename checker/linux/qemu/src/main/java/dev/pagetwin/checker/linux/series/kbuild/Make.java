@@ -6,7 +6,6 @@ import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -27,7 +26,7 @@ import java.util.stream.Collectors;
  *       stay the same, a few sub-makes can be replayed instead of a <em>whole make</em>, which reads all Makefiles.
  * </ul>
  *
- * <p>This class composes the commands and judges their results, and {@link BuildRunner} runs them. A {@code phase} is
+ * <p>{@link MakeCommands} composes the command lines, and {@link BuildRunner} runs them. A {@code phase} is
  * the text that the progress report shows.
  *
  * @param filesWithoutPch the C files that are compiled exactly as kbuild asks, without the precompiled header
@@ -43,17 +42,6 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
 
     /** The scripts and the header that are installed into the workspace. */
     static final List<String> RESOURCES = List.of("cached-headers", "common-headers.h", "sub-make");
-    /** The fixed variables of make's command line. The constant time, user and host make builds reproducible. */
-    private static final List<String> VARIABLES = List.of(
-            "ARCH=arm64",
-            // makeCommand() defines COMPILER_FLAGS and PREFIX_MAP. The -D option is a marker for cached-headers.
-            "KCFLAGS=$(COMPILER_FLAGS) $(PREFIX_MAP) -DPAGETWIN_FLAGS_END",
-            "KAFLAGS=-g $(PREFIX_MAP)",
-            "HOSTCFLAGS=-O1 -pipe",
-            "KBUILD_BUILD_TIMESTAMP=2026-01-01",
-            "KBUILD_BUILD_USER=pagetwin",
-            "KBUILD_BUILD_HOST=pagetwin",
-            "KBUILD_BUILD_VERSION=1");
     /** The exit status of the script {@code sub-make} if it cannot replay the build, so that a whole make is needed. */
     private static final int NOT_RECORDED = 97;
 
@@ -62,7 +50,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
 
     /** The variables and scripts by which pagetwin affects the objects. They are part of the cache's keys. */
     static String variablesAndScripts() {
-        return VARIABLES + RESOURCES.stream().map(Make::resource).collect(Collectors.joining());
+        return MakeCommands.VARIABLES + RESOURCES.stream().map(Make::resource).collect(Collectors.joining());
     }
 
     static String resource(String name) {
@@ -72,12 +60,12 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     /** Runs a Kconfig target, such as allnoconfig, with the options in the file {@code request}. */
     void configure(String target, Path request) throws IOException {
         requireNoError(
-                runner().run(NO_ENVIRONMENT, makeCommand("KCONFIG_ALLCONFIG=" + request, target), "configuring"));
+                runner().run(NO_ENVIRONMENT, commandLines().makeCommand("KCONFIG_ALLCONFIG=" + request, target), "configuring"));
     }
 
     /** Builds the host's tools and the generated headers. */
     void prepare() throws IOException {
-        requireNoError(runner().run(NO_ENVIRONMENT, makeCommand("prepare"), "generating headers"));
+        requireNoError(runner().run(NO_ENVIRONMENT, commandLines().makeCommand("prepare"), "generating headers"));
     }
 
     /**
@@ -100,7 +88,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     private MakeOutput wholeMake(List<String> environment, String phase) throws IOException {
         discardRecordedSubMakes();
         // With -k, make goes on after a skipped file.
-        return requireNoError(runner().run(environment, makeCommand("-k", "Image"), phase));
+        return requireNoError(runner().run(environment, commandLines().makeCommand("-k", "Image"), phase));
     }
 
     /** Deletes the directory in which the script {@code sub-make} records the sub-makes. */
@@ -118,7 +106,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     int checkSyntax(boolean hasSameBuildRules, String phase) throws IOException {
         List<String> environment = List.of(skipAllFilesExcept(filesWithoutPch), "PAGETWIN_SYNTAX=1");
         // Try the quick way first: replay the recorded sub-makes. That is possible only if the rules are the same.
-        MakeOutput replayed = hasSameBuildRules ? runner().run(environment, replayCommand("--visit", filesWithoutPch), phase) : null;
+        MakeOutput replayed = hasSameBuildRules ? runner().run(environment, commandLines().replayCommand("--visit", filesWithoutPch), phase) : null;
         // Replayed sub-makes generate no headers, which can cause a false error. So after an error, a whole make
         // decides.
         MakeOutput output = replayed == null || replayed.hasError() ? wholeMake(environment, phase) : replayed;
@@ -132,7 +120,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
      */
     int relink(Set<String> edited) throws IOException {
         MakeOutput output =
-                runner().run(NO_ENVIRONMENT, replayCommand("--relink", edited), "compiling the changed files");
+                runner().run(NO_ENVIRONMENT, commandLines().replayCommand("--relink", edited), "compiling the changed files");
         if (output.status() == NOT_RECORDED) {
             return buildImage(edited);
         }
@@ -178,7 +166,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     private MakeOutput makeImage(List<String> outdated) throws IOException {
         Consumer<List<String>> updateEstimate = progress.startEstimate(workspace.source(), outdated);
         return requireNoError(
-                runner().run(NO_ENVIRONMENT, makeCommand("Image"), outputSoFar -> updateEstimate.accept(outputSoFar.startedObjects())));
+                runner().run(NO_ENVIRONMENT, commandLines().makeCommand("Image"), outputSoFar -> updateEstimate.accept(outputSoFar.startedObjects())));
     }
 
     /** Throws a {@link CompileError} unless make has succeeded and has left both the Image and vmlinux. */
@@ -200,7 +188,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
             return new MakeOutput("", /* status= */ 0);
         }
         Path list = Files.write(workspace.objects().resolve(".commands"), commands);
-        List<String> program = inObjectDirectory();
+        List<String> program = commandLines().inObjectDirectory();
         // xargs gives each line of the list to a shell of its own.
         program.addAll(
                 List.of("xargs", "-a", list.toString(), "-d", "\\n", "-n1", "-P" + BuildProgress.PARALLEL_JOBS, "sh", "-c"));
@@ -214,7 +202,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
      * links the kernel again.
      */
     void addDebugInfo(List<String> files) throws IOException {
-        List<String> program = inObjectDirectory();
+        List<String> program = commandLines().inObjectDirectory();
         // The form is "bash -c SCRIPT NAME ARGUMENTS". The arguments are the number of parallel jobs, and the files.
         program.addAll(List.of("bash", "-c", resource("debug-info"), "debug-info", "" + BuildProgress.PARALLEL_JOBS));
         program.addAll(files);
@@ -231,42 +219,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
         return new BuildRunner(workspace, tools, filesWithoutPch, progress);
     }
 
-    Path compilerWrapper() {
-        return workspace.directory().resolve("cached-headers");
-    }
-
-    private Path subMake() {
-        return workspace.directory().resolve("sub-make");
-    }
-
-    /** Returns the command line that runs make with these targets and options. */
-    private List<String> makeCommand(String... arguments) {
-        List<String> make = new ArrayList<>(List.of("make", "-j" + BuildProgress.PARALLEL_JOBS, "--no-print-directory"));
-        make.addAll(List.of("O=" + workspace.objects(), "MAKE=" + subMake()));
-        make.addAll(tools.kbuildVariables());
-        make.addAll(List.of("CC=" + compilerWrapper() + " " + tools.compiler(), "COMPILER_FLAGS=" + tools.flags()));
-        make.add("PREFIX_MAP=-fdebug-prefix-map=" + workspace.directory() + "=" + DEBUG_PREFIX);
-        make.addAll(VARIABLES);
-        make.addAll(List.of(arguments));
-        return make;
-    }
-
-    /**
-     * Returns the command that replays recorded sub-makes.
-     *
-     * @param mode {@code --visit} replays the sub-makes of the directories that hold the files. {@code --relink}
-     *     replays the sub-makes that read the files, and then links the Image.
-     */
-    private List<String> replayCommand(String mode, Set<String> files) {
-        List<String> command = inObjectDirectory();
-        command.addAll(List.of(subMake().toString(), mode));
-        command.addAll(files);
-        return command;
-    }
-
-    /** Returns the start of a command line that runs in the object directory. The caller appends the program. */
-    private List<String> inObjectDirectory() {
-        return new ArrayList<>(List.of("env", "-C", workspace.objects().toString()));
+    MakeCommands commandLines() {
+        return new MakeCommands(workspace, tools);
     }
 
     /** Returns the output if it has no real error. Otherwise saves it as a log, and throws that error. */

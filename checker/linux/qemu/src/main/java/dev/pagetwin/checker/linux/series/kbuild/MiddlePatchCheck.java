@@ -38,19 +38,19 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
 
     /** Checks the syntax of the affected files after each patch but the last, and returns the results in order. */
     List<MiddlePatch> middlePatches(Build base, Build patched) throws IOException {
-        List<PlannedTest> plan = planTests(base, patched);
-        workspace.runOnScratchObjects(() -> plan.stream().allMatch(PlannedTest::isDone), locked -> {
-            for (PlannedTest test : plan) {
-                if (!test.isDone()) {
+        List<PlannedCheck> plan = planChecks(base, patched);
+        workspace.runOnScratchObjects(() -> plan.stream().allMatch(PlannedCheck::isDone), locked -> {
+            for (PlannedCheck check : plan) {
+                if (!check.isDone()) {
                     StateFiles.write(
-                            test.resultFile(),
-                            testPatch(test.patchIndex(), test.sources()).text());
+                            check.resultFile(),
+                            checkPatch(check.patchIndex(), check.sources()).text());
                 }
             }
         });
         List<MiddlePatch> results = new ArrayList<>();
-        for (PlannedTest test : plan) {
-            results.add(MiddlePatch.parse(/* number= */ test.patchIndex() + 1, StateFiles.read(test.resultFile())));
+        for (PlannedCheck check : plan) {
+            results.add(MiddlePatch.parse(/* number= */ check.patchIndex() + 1, StateFiles.read(check.resultFile())));
         }
         return results;
     }
@@ -61,7 +61,7 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
      * @param sources the files to check after the patch
      * @param resultFile where the cache keeps the result
      */
-    private record PlannedTest(int patchIndex, Set<String> sources, Path resultFile) {
+    private record PlannedCheck(int patchIndex, Set<String> sources, Path resultFile) {
         boolean isDone() {
             return Files.exists(resultFile);
         }
@@ -71,16 +71,16 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
      * Plans a check for each patch but the last. A check may be unnecessary, because the build of the patched kernel
      * has compiled the same files with the same contents. That check is recorded as passed at once.
      */
-    private List<PlannedTest> planTests(Build base, Build patched) throws IOException {
+    private List<PlannedCheck> planChecks(Build base, Build patched) throws IOException {
         List<Series.Patch> patches = jobs.series().patches();
         // A single patch needs no check, so the costly search for includers is then skipped.
         Map<String, String> includerByFile = patches.size() > 1 ? findIncluders(patched) : Map.of();
-        List<PlannedTest> plan = new ArrayList<>();
+        List<PlannedCheck> plan = new ArrayList<>();
         // The cache key of each check includes the key of the check before it. All checks run on the same objects, so
         // the Makefiles of earlier patches may have influenced the result.
         String key = Digest.of(base.directory().toString(), patched.directory().toString());
         for (int patchIndex = 0; patchIndex < patches.size() - 1; patchIndex++) {
-            Set<String> sources = sourcesToTest(patchIndex, includerByFile);
+            Set<String> sources = sourcesToCheck(patchIndex, includerByFile);
             boolean isAlreadyCompiled = isCompiledByFinalBuild(patchIndex, sources, includerByFile);
             key = Digest.of(key, patches.get(patchIndex).after().toString(), sources.toString(), String.valueOf(isAlreadyCompiled));
             Path resultFile = cache.leaseResultFile(key);
@@ -88,7 +88,7 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
                 MiddlePatch passed = new MiddlePatch(patchIndex + 1, MiddlePatch.Status.COMPILES, /* files= */ 0, List.of());
                 StateFiles.write(resultFile, passed.text());
             }
-            plan.add(new PlannedTest(patchIndex, sources, resultFile));
+            plan.add(new PlannedCheck(patchIndex, sources, resultFile));
         }
         return plan;
     }
@@ -104,7 +104,7 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
      *
      * <p>A header, or a C file that another includes, is replaced by one C file that includes it.
      */
-    private Set<String> sourcesToTest(int patchIndex, Map<String, String> includerByFile) throws IOException {
+    private Set<String> sourcesToCheck(int patchIndex, Map<String, String> includerByFile) throws IOException {
         Series series = jobs.series();
         Overlay version = series.patches().get(patchIndex).after();
         Overlay previous =
@@ -136,15 +136,14 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
         if (!edited.endsWith(".h")) {
             return later;
         }
-        // An edit of a header can break only the files whose text it concerns.
         HeaderEdit edit = HeaderEdit.of(edited, text(previous, edited), text(version, edited));
-        Set<String> concerned = new TreeSet<>();
+        Set<String> mayBeBroken = new TreeSet<>();
         for (String path : later) {
             if (edit.mayBreak(text(version, path))) {
-                concerned.add(path);
+                mayBeBroken.add(path);
             }
         }
-        return concerned;
+        return mayBeBroken;
     }
 
     private String text(Overlay version, String path) throws IOException {
@@ -159,9 +158,13 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
             throws IOException {
         Series series = jobs.series();
         Set<String> changedLater = jobs.changedFiles(series.patches().get(patchIndex).after(), series.patched());
-        // Each later change must be to an ordinary kernel C file that is not tested here, and that no file includes.
-        return changedLater.stream()
-                .allMatch(path -> KernelJobs.isNeverRunOnHost(path) && !sources.contains(path) && !includerByFile.containsKey(path));
+        for (String path : changedLater) {
+            boolean isOrdinaryCFile = KernelJobs.isNeverRunOnHost(path) && !includerByFile.containsKey(path);
+            if (!isOrdinaryCFile || sources.contains(path)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /**
@@ -185,7 +188,7 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
     }
 
     /** Puts the tree after the patch at an index into the workspace, and checks the syntax of some files. */
-    private MiddlePatch testPatch(int patchIndex, Set<String> sources) throws IOException {
+    private MiddlePatch checkPatch(int patchIndex, Set<String> sources) throws IOException {
         List<Series.Patch> patches = jobs.series().patches();
         int number = patchIndex + 1;
         try {

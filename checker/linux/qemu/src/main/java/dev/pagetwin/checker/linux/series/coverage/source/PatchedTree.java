@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.series.coverage;
+package dev.pagetwin.checker.linux.series.coverage.source;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
@@ -19,29 +19,30 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Gives the classes of this package the sources and the config of the patched kernel. A file that the series changes is
+ * Gives the measurement of coverage the sources and the config of the patched kernel. A file that the series changes is
  * taken from the series. Any other file is read from the user's tree. Files are read and parsed on demand, and cached
  * by path.
  */
-final class PatchedTree {
+public final class PatchedTree {
     private final Path root;
     private final List<String> inputs;
     private final Set<String> options;
-    private final Map<String, String> texts = new HashMap<>();
-    private final Map<String, SourceFile> parsed = new HashMap<>();
-    private final Map<String, String> textsBefore = new HashMap<>();
-    private final Map<String, SourceFile> parsedBefore = new HashMap<>();
+    private final Map<String, String> patchedTexts = new HashMap<>();
+    private final Map<String, SourceFile> patchedFiles = new HashMap<>();
+    private final Map<String, String> unpatchedTexts = new HashMap<>();
+    private final Map<String, SourceFile> unpatchedFiles = new HashMap<>();
     private final Build build;
     private final Toolchain tools;
     private @Nullable KernelCallGraph references;
 
-    PatchedTree(Path root, Series series, Build build, Toolchain tools) {
+    /** {@code root} is the user's tree, and {@code build} is the patched kernel. */
+    public PatchedTree(Path root, Series series, Build build, Toolchain tools) {
         this.build = build;
         this.tools = tools;
         this.root = root;
-        series.patched().files().forEach((path, entry) -> texts.put(path, entry.text()));
-        series.changes().forEach(change -> texts.put(change.path(), change.after()));
-        series.changes().forEach(change -> textsBefore.put(change.path(), change.before()));
+        series.patched().files().forEach((path, entry) -> patchedTexts.put(path, entry.text()));
+        series.changes().forEach(change -> patchedTexts.put(change.path(), change.after()));
+        series.changes().forEach(change -> unpatchedTexts.put(change.path(), change.before()));
         Set<String> changed =
                 series.changes().stream().map(Series.FileChange::path).collect(Collectors.toSet());
         inputs = build.inputs().stream()
@@ -67,18 +68,18 @@ final class PatchedTree {
         return path.contains("mm/") ? 1 : 2;
     }
 
-    /** The compiled files: changed ones first, then memory management. */
-    List<String> compiledPaths() {
+    /** The sources and headers that the build has read: changed ones first, then memory management. */
+    public List<String> compiledPaths() {
         return inputs;
     }
 
     /** The config options that are set, apart from modules. */
-    Set<String> enabledOptions() {
+    public Set<String> enabledOptions() {
         return options;
     }
 
     /** Returns the kernel's call graph, which is decoded on the first call. */
-    KernelCallGraph callGraph() {
+    public KernelCallGraph callGraph() {
         KernelCallGraph known = references;
         if (known == null) {
             known = KernelCallGraph.of(build, tools);
@@ -87,16 +88,18 @@ final class PatchedTree {
         return known;
     }
 
-    SourceFile patchedFile(String path) {
-        return parsed.computeIfAbsent(path, unused -> SourceFile.of(path, text(path)));
+    /** Returns a file with the series applied, parsed. */
+    public SourceFile patchedFile(String path) {
+        return patchedFiles.computeIfAbsent(path, unused -> SourceFile.of(path, text(path)));
     }
 
-    Optional<SourceFunction> functionAt(String path, int line) {
+    /** Returns the C function that contains a line of a patched file, if there is one. */
+    public Optional<SourceFunction> functionAt(String path, int line) {
         return SourceFile.isSource(path) ? patchedFile(path).functionAt(line) : Optional.empty();
     }
 
     /** Returns the first {@code limit} compiled C and assembly files whose text contains a name. */
-    List<SourceFile> filesMentioning(String name, int limit) {
+    public List<SourceFile> filesMentioning(String name, int limit) {
         return inputs.stream()
                 .filter(path -> text(path).contains(name) && SourceFile.isSource(path))
                 .limit(limit)
@@ -105,15 +108,17 @@ final class PatchedTree {
     }
 
     /** A changed file as it is without the series. */
-    SourceFile unpatchedFile(String path) {
-        return parsedBefore.computeIfAbsent(path, unused -> SourceFile.of(path, textsBefore.getOrDefault(path, "")));
+    public SourceFile unpatchedFile(String path) {
+        return unpatchedFiles.computeIfAbsent(path, unused -> SourceFile.of(path, unpatchedTexts.getOrDefault(path, "")));
     }
 
-    String textIfPresent(String path) {
-        return texts.containsKey(path) || Files.isRegularFile(root.resolve(path)) ? text(path) : "";
+    /** Returns the text of a patched file, or the empty string if there is no such file. */
+    public String textIfPresent(String path) {
+        return patchedTexts.containsKey(path) || Files.isRegularFile(root.resolve(path)) ? text(path) : "";
     }
 
-    String text(String path) {
-        return texts.computeIfAbsent(path, unused -> Directories.text(root.resolve(path)));
+    /** Returns the text of a patched file. */
+    public String text(String path) {
+        return patchedTexts.computeIfAbsent(path, unused -> Directories.text(root.resolve(path)));
     }
 }

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.series.coverage;
+package dev.pagetwin.checker.linux.series.coverage.knob;
 
 import java.util.List;
 import java.util.Set;
@@ -38,7 +38,7 @@ public record Knob(
      * The option that sets this knob, such as {@code --append zswap.enabled=VALUE}. The source does not show a file's
      * directory.
      */
-    String option() {
+    public String option() {
         String start = switch (kind) {
             case SYSFS -> "--set /sys/.../";
             case SYSCTL, PROC -> "--set /proc/sys/.../";
@@ -54,7 +54,8 @@ public record Knob(
         return isAmong(name, settings);
     }
 
-    static boolean isAmong(String name, List<String> settings) {
+    /** Whether one of these paths or kernel parameters, each with or without its value, is the knob with this name. */
+    public static boolean isAmong(String name, List<String> settings) {
         for (String setting : settings) {
             String key = setting.split("=", 2)[0].replace("/parameters/", "/");
             if (("." + dotted(key)).endsWith("." + dotted(name))) {

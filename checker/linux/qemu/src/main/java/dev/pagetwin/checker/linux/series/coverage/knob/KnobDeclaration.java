@@ -1,10 +1,10 @@
-package dev.pagetwin.checker.linux.series.coverage;
+package dev.pagetwin.checker.linux.series.coverage.knob;
 
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Token;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
-import dev.pagetwin.checker.linux.series.coverage.Knob.Kind;
+import dev.pagetwin.checker.linux.series.coverage.knob.Knob.Kind;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param line the line of the macro or field
  * @param words the tokens of the macro and its arguments, or of the rest of the table entry
  */
-record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
+public record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
     private static final Pattern SYSFS = Pattern.compile("\\w*_ATTR(_ADMIN)?(_R[OW]|_WO)?(_MODE)?");
     private static final Pattern DEBUGFS = Pattern.compile("debugfs_create_(?!dir|symlink|automount)\\w+");
     private static final Pattern MODULE_PARAMETER =
@@ -39,7 +39,7 @@ record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
     private static final Pattern READ_ONLY = Pattern.compile("\\w+_RO|0[04]{3}|S_IRUGO");
 
     /** Every declaration in a file. */
-    static List<KnobDeclaration> findAllIn(SourceFile file) {
+    public static List<KnobDeclaration> findAllIn(SourceFile file) {
         List<KnobDeclaration> found = new ArrayList<>();
         List<Token> tokens = file.tokens();
         for (int i = 0; i + 2 < tokens.size(); i++) {
@@ -116,11 +116,12 @@ record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
      * Whether this declares a file whose name can be read from the source. Except for sysfs, the name must be a string
      * literal.
      */
-    boolean isNamedFile() {
+    public boolean isNamedFile() {
         return kind == Kind.SYSFS || (kind != Kind.BOOT_PARAMETER && words.contains('"' + name + '"'));
     }
 
-    boolean isWritable() {
+    /** Whether the user can set the knob, as far as the declaration shows. */
+    public boolean isWritable() {
         return switch (kind) {
             // The kernel's command line can set a parameter even if its sysfs file is read-only.
             case MODULE_PARAMETER, BOOT_PARAMETER -> true;
@@ -134,14 +135,14 @@ record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
      * {@code x_fops} also stands for {@code x_show} and {@code x_write}, and a sysfs file {@code x} has the handlers
      * {@code x_show} and {@code x_store}.
      */
-    boolean hasHandler(String handler) {
+    public boolean hasHandler(String handler) {
         return words.contains(handler)
                 || words.contains(handler.replaceFirst("_(show|write)$", "_fops"))
                 || sysfsHandlers().contains(handler);
     }
 
     /** The functions that the declaration names: by its arguments, by convention, or through a table of operations. */
-    List<SourceFunction> handlersIn(SourceFile file) {
+    public List<SourceFunction> handlersIn(SourceFile file) {
         Set<String> named = new HashSet<>(words);
         named.addAll(sysfsHandlers());
         for (Unit unit : file.units()) {

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.series.coverage;
+package dev.pagetwin.checker.linux.series.coverage.source;
 
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
@@ -7,19 +7,19 @@ import java.util.BitSet;
 import java.util.Set;
 
 /**
- * Tells which lines and functions of the patched kernel have run. {@link GapFinder} and its helpers use it to explain
+ * Tells which lines and functions of the patched kernel have run. {@code GapFinder} and its helpers use it to explain
  * why other lines have not.
  *
  * @param executed the instructions that ran, numbered as in the {@link LineTable}
  */
-record ExecutedSource(LineTable table, BitSet executed) {
+public record ExecutedSource(LineTable table, BitSet executed) {
     /** Whether any instruction of a function ran. */
-    boolean wasEntered(SourceFunction function) {
+    public boolean wasEntered(SourceFunction function) {
         return anyLineRan(function.path(), function.first(), function.last());
     }
 
     /** Whether any instruction of the lines {@code first} to {@code last} ran. */
-    boolean anyLineRan(String path, int first, int last) {
+    public boolean anyLineRan(String path, int first, int last) {
         return table.instructions(path, first, last).stream().anyMatch(executed::get);
     }
 
@@ -27,7 +27,7 @@ record ExecutedSource(LineTable table, BitSet executed) {
      * Whether a unit ran. A condition that begins with an inlined call may have no instruction of its own, and is
      * assumed to have run if its function was entered.
      */
-    boolean mayHaveRun(SourceFunction function, Unit unit) {
+    public boolean mayHaveRun(SourceFunction function, Unit unit) {
         Set<Integer> instructions = table.instructions(function.path(), unit.first(), unit.last());
         return instructions.isEmpty()
                 ? wasEntered(function)

@@ -1,9 +1,10 @@
-package dev.pagetwin.checker.linux.series.coverage;
+package dev.pagetwin.checker.linux.series.coverage.knob;
 
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
-import dev.pagetwin.checker.linux.series.coverage.Knob.Kind;
+import dev.pagetwin.checker.linux.series.coverage.knob.Knob.Kind;
+import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -16,12 +17,12 @@ import java.util.stream.Collectors;
 
 /**
  * Finds the {@link Knob}s that a series adds: sysfs files, sysctls, module parameters and other run-time settings.
- * {@link PatchCoverage} needs them to explain that code did not run because the user has not set one.
+ * {@code PatchCoverage} needs them to explain that code did not run because the user has not set one.
  *
  * <p>A knob is new if a hunk adds its {@link KnobDeclaration}, and no hunk deletes a declaration of the same name.
  * Everything is judged from the tokens of the changed files, by the kernel's naming conventions.
  */
-final class Knobs {
+public final class Knobs {
 
     /** The usual names of handlers that set a knob. */
     private static final Pattern WRITER_NAME =
@@ -51,7 +52,7 @@ final class Knobs {
     }
 
     /** Finds the new knobs. {@code isCompiled} tells whether a line of a file is in the kernel. */
-    static List<Knob> addedBy(Series series, PatchedTree tree, BiPredicate<SourceFile, Integer> isCompiled) {
+    public static List<Knob> addedBy(Series series, PatchedTree tree, BiPredicate<SourceFile, Integer> isCompiled) {
         List<Series.FileChange> changes = series.changes().stream()
                 .filter(change -> SourceFile.isSource(change.path()))
                 .toList();

@@ -1,10 +1,11 @@
-package dev.pagetwin.checker.linux.series.coverage;
+package dev.pagetwin.checker.linux.series.coverage.knob;
 
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Token;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
-import dev.pagetwin.checker.linux.series.coverage.Knob.Kind;
+import dev.pagetwin.checker.linux.series.coverage.knob.Knob.Kind;
+import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -15,7 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Guesses the names through which code can test a new {@link Knob}, so that {@link GapFinder} can tell that a condition
+ * Guesses the names through which code can test a new {@link Knob}, so that {@code GapFinder} can tell that a condition
  * depends on the knob. These names are the knob's state:
  *
  * <ol>

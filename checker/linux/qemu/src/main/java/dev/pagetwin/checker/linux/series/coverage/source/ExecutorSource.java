@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.series.coverage;
+package dev.pagetwin.checker.linux.series.coverage.source;
 
 import dev.pagetwin.checker.linux.guest.vm.CSources;
 import java.util.Set;
@@ -8,10 +8,10 @@ import java.util.stream.Stream;
 
 /**
  * Tells which system calls and files the guest uses. The executor is the C program that runs the tests in the guest;
- * its source is searched with regular expressions. {@link Reachability} needs the answers, and a false "yes" only keeps
+ * its source is searched with regular expressions. {@code Reachability} needs the answers, and a false "yes" only keeps
  * code from being exempt.
  */
-final class ExecutorSource {
+public final class ExecutorSource {
     /** The text of executor.c and of the headers that it includes, apart from the generated one. */
     private static final String TEXT = CSources.EXECUTOR.withIncludes("executor.c").stream()
             .filter(file -> !file.equals(CSources.PROTOCOL_HEADER))
@@ -25,32 +25,32 @@ final class ExecutorSource {
      * The numbers of the executor's system calls, found as {@code NR_name = 12} or {@code mov x8, 12}, and of two that
      * the kernel makes on behalf of a process.
      */
-    private static final Set<String> NUMBERS = Stream.concat(
-                    Stream.of(NR_RESTART_SYSCALL, NR_RT_SIGRETURN), find("(?:\\bNR_\\w+ =|mov x8,) (\\d+)", TEXT))
+    private static final Set<String> SYSTEM_CALL_NUMBERS = Stream.concat(
+                    Stream.of(NR_RESTART_SYSCALL, NR_RT_SIGRETURN), firstGroups("(?:\\bNR_\\w+ =|mov x8,) (\\d+)", TEXT))
             .collect(Collectors.toSet());
 
     /**
      * Matches the names of the files that the executor may open. The last word of each of its string literals counts as
      * a name, and a printf conversion in it matches any text. A prefix such as {@code memory.} is ignored.
      */
-    private static final Pattern NAMES = Pattern.compile(find("([\\w%-]*[a-z]{2}[\\w%-]*)\"", TEXT)
+    private static final Pattern FILE_NAMES = Pattern.compile(firstGroups("([\\w%-]*[a-z]{2}[\\w%-]*)\"", TEXT)
             .map(name -> name.replaceAll("%\\w", ".*"))
             .collect(Collectors.joining("|", "(.*\\.)?(", ")")));
 
     private ExecutorSource() {}
 
     /** Whether the executor makes the system call with this number. */
-    static boolean makesSystemCall(int systemCall) {
-        return NUMBERS.contains(Integer.toString(systemCall));
+    public static boolean makesSystemCall(int systemCall) {
+        return SYSTEM_CALL_NUMBERS.contains(Integer.toString(systemCall));
     }
 
     /** Whether the executor may open a file of this name, in any directory. */
-    static boolean mayOpenFile(String name) {
-        return NAMES.matcher(name.replaceFirst(".*/", "")).matches();
+    public static boolean mayOpenFile(String name) {
+        return FILE_NAMES.matcher(name.replaceFirst(".*/", "")).matches();
     }
 
     /** The first group of each match. */
-    private static Stream<String> find(String regex, String text) {
+    private static Stream<String> firstGroups(String regex, String text) {
         return Pattern.compile(regex).matcher(text).results().map(match -> String.valueOf(match.group(1)));
     }
 }

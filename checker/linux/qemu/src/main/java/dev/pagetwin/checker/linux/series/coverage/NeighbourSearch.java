@@ -1,0 +1,71 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.common.csyntax.Unit.Kind;
+import java.util.List;
+
+/**
+ * Finds the nearest compiled statement in the block of a line that has no instructions, so that this statement can
+ * stand in for the line. The search stops at a label and at the bounds of the block, since code beyond them can run
+ * although the line does not.
+ *
+ * @param line the line for which the neighbour will stand in
+ * @param isForDeletedCode whether the series has deleted code just before {@code line}, and the neighbour is to stand
+ *     in for that code
+ */
+record NeighbourSearch(Probes probes, CompiledCode code, SourceFile file, int line, boolean isForDeletedCode) {
+    /** Returns the instructions of the neighbour. The search starts at an index of {@code file.units()}. */
+    Probe startingAt(int index) {
+        Probe following = searchForwards(index);
+        return following.hasInstructions() ? following : searchBackwards(index);
+    }
+
+    /** Searches the unit at an index, and the units after it. */
+    private Probe searchForwards(int index) {
+        List<Unit> units = file.units();
+        int depth = units.get(index).depth();
+        for (Unit unit : units.subList(index, units.size())) {
+            boolean closesBlock = unit.is(Kind.CLOSE) && unit.depth() == depth;
+            if (endsNeighbourSearch(unit, depth) || closesBlock) {
+                break;
+            }
+            Probe probe = code.standInCode(file, unit, line);
+            if (probe.hasInstructions()) {
+                return probe;
+            }
+        }
+        return Probe.OPTIMISED_AWAY;
+    }
+
+    /** Searches the units before an index. If the search reaches the signature, the whole function stands in. */
+    private Probe searchBackwards(int index) {
+        List<Unit> units = file.units();
+        int depth = units.get(index).depth();
+        for (int i = index - 1; i >= 0; i--) {
+            Unit unit = units.get(i);
+            if (unit.is(Kind.SIGNATURE) && code.isCompiledWhenever(file, unit, line)) {
+                return probes.probeOfFunction(file, file.function(i));
+            }
+            // An earlier jump, such as a return, does not lead to the line, and so proves nothing about it.
+            boolean isJumpAway = !isForDeletedCode && unit.jumps();
+            if (endsNeighbourSearch(unit, depth) || isJumpAway) {
+                break;
+            }
+            Probe probe = code.standInCode(file, unit, line);
+            if (unit.depth() == depth && probe.hasInstructions()) {
+                return probe;
+            }
+        }
+        return Probe.OPTIMISED_AWAY;
+    }
+
+    /**
+     * Whether the search for a neighbour must stop at a unit: a label, a function's signature, or a unit outside the
+     * block at this depth.
+     */
+    private static boolean endsNeighbourSearch(Unit unit, int depth) {
+        boolean isInOuterBlock = unit.depth() > 0 && unit.depth() < depth;
+        return unit.is(Kind.LABEL, Kind.SIGNATURE) || isInOuterBlock;
+    }
+}
