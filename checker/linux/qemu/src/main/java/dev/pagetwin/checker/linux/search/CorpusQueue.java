@@ -14,9 +14,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Chooses the earlier test from which a {@link Source}, a generator of tests, derives its next test. The earlier tests
- * are the {@link Transition}s of the {@link Corpus}, each one call in one state of memory. Each source has a queue of
- * its own. Each time the queue returns a transition, that transition has had a <em>turn</em>.
+ * Chooses the earlier test from which a {@link Source} derives its next test. Each source has a queue of its own, which
+ * follows the {@link Corpus#entries} and leaves out those that are too far from the patch. Each time the queue returns
+ * a transition, that transition has had a <em>turn</em>.
  *
  * <p>The queue alternates between two ways to choose:
  *
@@ -25,24 +25,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>It finds the {@link Group} that has had the fewest turns, and takes the most promising transition of that
  *       group. Without this, a hunk of the patch that most calls run would crowd out a hunk that few calls run.
  * </ol>
- *
- * <p>A transition's {@link Distance} says how near its call came to the patch: it ran changed code, only entered a
- * changed function, or did neither. Transitions that are further away than {@link Corpus#maxUsefulDistance} get no
- * turn. A state consists of a <em>start state</em>, which has <em>values</em> such as {@code folio=pmd}, and the calls
- * made after it. An <em>entry</em> is a transition that the corpus has kept because something about it was new.
  */
 public final class CorpusQueue {
-    /** Programs that cost fewer steps than this count as equally cheap. A step is the unit of the search's budget. */
-    private static final int CHEAP_STEPS = 8;
-
     /** The penalty for each degree of {@link Distance} from the patch. It outweighs all other terms. */
     private static final int PENALTY_PER_DISTANCE = Short.MAX_VALUE;
 
-    /**
-     * {@link Transition#size} measures how complex a state is. Each call after the start state adds this much, and each
-     * non-default value adds 1.
-     */
-    private static final int SIZE_PER_CALL = 2;
+    /** What one earlier call adds to the {@link Transition#size} of a transition. */
+    private static final int COMPLEXITY_PER_CALL = 2;
 
     /** The penalty for a program whose results the specification does not judge. */
     private static final int PENALTY_IF_UNCHECKED = 2;
@@ -66,32 +55,29 @@ public final class CorpusQueue {
     /** The transitions at one distance from the patch, in which both kernels behave alike. */
     private record AtDistance(Distance distance) implements Group {}
 
-    /**
-     * The transitions that share a <em>site</em>. A site is a number that stands for a piece of changed code that ran,
-     * or for one outcome of a changed branch; see {@link Reach#sites}.
-     */
+    /** The transitions that ran one piece of changed code, or took one side of a changed branch; see {@link Reach}. */
     private record AtSite(int site) implements Group {}
 
-    /** The transitions that have exactly the same sites. {@code path} is a hash of these sites. */
+    /** The transitions that took exactly the same {@link Reach#path} through the patch. */
     private record OnPath(Distance distance, int path) implements Group {}
 
-    /** An entry of the corpus, with the groups that it belongs to and the number of turns that it has had. */
+    /** A transition of the corpus, with the groups that it belongs to and the number of turns that it has had. */
     private static final class Item {
-        final Corpus.Entry entry;
+        final Corpus.Entry novel;
         final List<Group> groups;
         /** The {@link Transition#size}, computed once. */
-        final int size;
+        final int complexity;
 
         int turns;
 
-        Item(Corpus.Entry entry) {
-            this.entry = entry;
-            this.groups = groupsOf(entry);
-            this.size = entry.transition().size();
+        Item(Corpus.Entry novel) {
+            this.novel = novel;
+            this.groups = groupsOf(novel);
+            this.complexity = novel.transition().size();
         }
 
         boolean isWithin(Distance limit) {
-            return entry.distance().compareTo(limit) <= 0;
+            return novel.distance().isWithin(limit);
         }
     }
 
@@ -100,22 +86,21 @@ public final class CorpusQueue {
     private final Predicate<Transition> wanted;
 
     private final int maxTurns;
-    /** The wanted entries that have had fewer than {@link #maxTurns} turns. */
+    /** The wanted transitions that have had fewer than {@link #maxTurns} turns. */
     private final List<Item> items = new ArrayList<>();
 
     private final Map<Group, List<Item>> itemsByGroup = new LinkedHashMap<>();
     private final Map<Group, Integer> turnsByGroup = new HashMap<>();
     private final int[] turnsByCallType = new int[CallType.values().length];
 
-    /** How many entries of the corpus this queue has seen. */
-    private int entriesRead;
+    /** How many transitions of the corpus this queue has seen. */
+    private int transitionsSeen;
 
     /** Whether the next turn goes to the group with the fewest turns, and not to the best of all items. */
     private boolean choosesByGroupNext;
 
     /**
-     * A queue that gives each wanted transition up to {@code maxTurns} turns. {@code wanted} is asked once for each
-     * entry.
+     * A queue that gives each wanted transition up to {@code maxTurns} turns. {@code wanted} is asked once for each transition.
      */
     public CorpusQueue(Corpus corpus, int maxTurns, Predicate<Transition> wanted) {
         this.corpus = corpus;
@@ -180,7 +165,7 @@ public final class CorpusQueue {
 
     /** The number of transitions that are near enough to the patch, and have had no turn. */
     public long waiting() {
-        readNewEntries();
+        queueNewTransitions();
         Distance limit = corpus.maxUsefulDistance();
         return items.stream()
                 .filter(item -> item.turns == 0 && item.isWithin(limit))
@@ -188,22 +173,22 @@ public final class CorpusQueue {
     }
 
     /**
-     * Gives a turn to the best candidate that satisfies {@code fits}. The candidates are all items, or one group.
+     * Gives a turn to the best candidate that satisfies {@code isAcceptable}. The candidates are all items, or one group.
      * Returns null if no candidate satisfies it.
      */
-    private @Nullable Turn takeTurn(Predicate<Transition> fits) {
-        readNewEntries();
+    private @Nullable Turn takeTurn(Predicate<Transition> isAcceptable) {
+        queueNewTransitions();
         Distance limit = corpus.maxUsefulDistance();
         List<Item> candidates = choosesByGroupNext ? leastServedGroup(limit) : items;
         choosesByGroupNext = !choosesByGroupNext;
         Item best = candidates.stream()
-                .filter(item -> item.isWithin(limit) && fits.test(item.entry.transition()))
+                .filter(item -> item.isWithin(limit) && isAcceptable.test(item.novel.transition()))
                 .min(Comparator.comparingInt(this::penalty))
                 .orElse(null);
         if (best == null) {
             return null;
         }
-        Turn turn = new Turn(best.entry.transition(), best.turns);
+        Turn turn = new Turn(best.novel.transition(), best.turns);
         countTurn(best);
         return turn;
     }
@@ -229,7 +214,7 @@ public final class CorpusQueue {
     /** Counts a turn for an item, its groups and its type of call. Removes the item after its last turn. */
     private void countTurn(Item item) {
         item.groups.forEach(group -> turnsByGroup.merge(group, 1, Integer::sum));
-        turnsByCallType[item.entry.transition().move().type().ordinal()]++;
+        turnsByCallType[item.novel.transition().move().type().ordinal()]++;
         item.turns++;
         if (item.turns == maxTurns) {
             items.remove(item);
@@ -237,12 +222,12 @@ public final class CorpusQueue {
         }
     }
 
-    /** Reads the entries that the corpus has gained since the last call, and queues each entry that is wanted. */
-    private void readNewEntries() {
-        while (entriesRead < corpus.entries().size()) {
-            Corpus.Entry entry = corpus.entries().get(entriesRead++);
-            if (wanted.test(entry.transition())) {
-                Item item = new Item(entry);
+    /** Reads the transitions that the corpus has gained since the last call, and queues each transition that is wanted. */
+    private void queueNewTransitions() {
+        while (transitionsSeen < corpus.entries().size()) {
+            Corpus.Entry novel = corpus.entries().get(transitionsSeen++);
+            if (wanted.test(novel.transition())) {
+                Item item = new Item(novel);
                 items.add(item);
                 item.groups.forEach(group -> membersOf(group).add(item));
             }
@@ -253,12 +238,12 @@ public final class CorpusQueue {
         return itemsByGroup.computeIfAbsent(group, absent -> new ArrayList<>());
     }
 
-    private static List<Group> groupsOf(Corpus.Entry entry) {
-        Reach reach = entry.transition().reach();
+    private static List<Group> groupsOf(Corpus.Entry novel) {
+        Reach reach = novel.transition().reach();
         List<Group> groups = new ArrayList<>();
-        groups.add(reach.differs() ? new DiffersFromBase() : new AtDistance(entry.distance()));
+        groups.add(reach.differs() ? new DiffersFromBase() : new AtDistance(novel.distance()));
         reach.sites().forEach(site -> groups.add(new AtSite(site)));
-        groups.add(new OnPath(entry.distance(), reach.path()));
+        groups.add(new OnPath(novel.distance(), reach.path()));
         return groups;
     }
 
@@ -266,7 +251,7 @@ public final class CorpusQueue {
      * Rates an item; the lowest penalty comes first. Apart from the constants above, each of these adds 1:
      *
      * <ul>
-     *   <li>each point of the entry's {@link Corpus.Entry#rank}, which is 0 for the most novel entries;
+     *   <li>each point of the transition's {@link Corpus.Entry#rank}, which is 0 for the most novel transitions;
      *   <li>each turn that the item has had;
      *   <li>each earlier call in its state, and every two non-default values of its start state;
      *   <li>each doubling of the cost of its program;
@@ -274,16 +259,16 @@ public final class CorpusQueue {
      * </ul>
      */
     private int penalty(Item item) {
-        Transition transition = item.entry.transition();
-        int penalty = PENALTY_PER_DISTANCE * item.entry.distance().ordinal();
-        penalty += item.entry.rank();
+        Transition transition = item.novel.transition();
+        int penalty = PENALTY_PER_DISTANCE * item.novel.distance().ordinal();
+        penalty += item.novel.rank();
         penalty += item.turns;
-        penalty += item.size / SIZE_PER_CALL;
-        penalty += bitLength(transition.steps() / CHEAP_STEPS);
+        penalty += item.complexity / COMPLEXITY_PER_CALL;
+        penalty += SearchBudget.costPenalty(transition.steps());
         penalty += bitLength(turnsByCallType[transition.move().type().ordinal()]);
-        // An UNCHECKED program is less useful, since the specification does not judge its results. An entry of the best
+        // An UNCHECKED program is less useful, since the specification does not judge its results. A transition of the best
         // rank is spared this penalty.
-        boolean hasBestRank = item.entry.rank() == 0;
+        boolean hasBestRank = item.novel.rank() == 0;
         if (!hasBestRank && transition.program().setup().has(Arg.UNCHECKED)) {
             penalty += PENALTY_IF_UNCHECKED;
         }

@@ -1,9 +1,8 @@
 package dev.pagetwin.checker.linux.search;
 
+import dev.pagetwin.checker.linux.search.DifferenceRanker.Rank;
 import dev.pagetwin.checker.linux.search.JobResult.PageDifference;
 import dev.pagetwin.checker.linux.search.Transition.Result;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
-import dev.pagetwin.checker.linux.search.Visit.Plan;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.State;
 import java.util.ArrayList;
@@ -20,22 +19,18 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A priority queue of the states of memory in which the patched kernel differs from the base, the kernel without the
- * patch. A {@link State} is a <em>start state</em>, which is a prepared mapping, and the calls made after it. Such a
- * call is a {@link Move}. A start state has <em>values</em>, such as {@code folio=pmd}. A <em>fact</em> is one property
- * of a page, such as a flag. A <em>difference</em> is the list of the facts that only one of the kernels has.
+ * A priority queue of the states of memory in which the patched kernel differs from the unpatched kernel. A difference
+ * is not yet a bug, so the search takes states from here to find out whether it does harm:
  *
- * <p>A difference is not yet a bug. To find out whether it does harm, the search <em>follows</em> the state: it makes
- * further calls there, and reads the pages back. If the pages still differ after one of these calls, the new state is
- * queued too. The calls made since the kernels first differed are a <em>chain</em>. A <em>turn</em> is one job that
- * follows one state.
- *
- * <p>There are far more differing states than the search can follow. So each state gets a {@link Rank}, which says what
- * is new about it. The rank, the state's cost and its earlier turns add up to a <em>penalty</em>, and the state with
- * the lowest penalty goes first.
- *
- * <p>Each state is also put into a second queue. There it waits to be checked against the <em>paging rules</em>, which
- * are the rules on reclaim and mlock.
+ * <ol>
+ *   <li>{@link #add} queues a state. There are far more than the search can test, so each gets a penalty, which is low
+ *       if the state shows something new and is cheap to build.
+ *   <li>{@link #nextTurn} gives the state with the lowest penalty a <em>turn</em>: one job makes further calls there,
+ *       and reads the pages back after each.
+ *   <li>If the pages still differ after such a call, the new state is queued too. The calls made since the kernels
+ *       first differed are a <em>chain</em>.
+ *   <li>{@link #endTurn} puts the state back, with a higher penalty.
+ * </ol>
  */
 public final class DifferingStates {
     /** How many calls a chain may add to the state in which the kernels first differed. */
@@ -51,42 +46,28 @@ public final class DifferingStates {
     private static final int UNUSUAL_VALUES_PER_PENALTY = 4;
 
     /**
-     * A program that costs fewer steps (the unit of the search's budget) has no penalty for its cost. From here on,
-     * each doubling of the cost adds 1.
-     */
-    private static final int CHEAP_STEPS = 8;
-
-    /** What a differing state was the first to show. The most promising comes first. */
-    private enum Rank {
-        /** No earlier state differed in exactly these facts. */
-        NEW_DIFFERENCE,
-        /** The difference is known, but the pages of the base have a fact that has not yet occurred with it. */
-        NEW_FACT,
-        /** The difference is known, but the start state has a value that has not yet occurred with it. */
-        NEW_VALUE,
-        /** Only the exact pair of states is new: the VMAs and pages of the patched kernel, and the base's pages. */
-        NEW_PAIR
-    }
-
-    /**
      * A state in which the kernels differ, and in which further calls are to be made.
      *
-     * @param differing the difference of its pages. Empty if only a call's result, a VMA or a counter differs.
-     * @param calls how many calls its chain has made since the kernels first differed
-     * @param isFirst whether no earlier differing state had this difference
+     * @param differing the properties of the pages that only one kernel has, such as {@code -saved tags}. Empty if only
+     *     a call's result, a VMA or a counter differs.
+     * @param calls how many calls were made since the kernels first differed
+     * @param isFirst whether no earlier state differed in the same properties
      */
     public record DifferingState(State state, List<String> differing, int calls, boolean isFirst) {}
+
+    /** The calls that one job is to make in a differing state. */
+    public record Turn(State state, List<Move> moves) {}
 
     /**
      * A differing state in the queue. The lowest penalty comes first.
      *
-     * @param number the order of arrival, which breaks ties in favour of the older state
+     * @param arrival the order of arrival, which breaks ties in favour of the older state
      */
-    private record Waiting(DifferingState candidate, int penalty, int number) {}
+    private record Waiting(DifferingState candidate, int penalty, int arrival) {}
 
     /** The states that wait for a turn. */
     private final Queue<Waiting> waiting =
-            new PriorityQueue<>(Comparator.comparingInt(Waiting::penalty).thenComparingInt(Waiting::number));
+            new PriorityQueue<>(Comparator.comparingInt(Waiting::penalty).thenComparingInt(Waiting::arrival));
 
     /**
      * The states whose turn is still running. A state gets no second turn until its first has ended, since the first
@@ -94,28 +75,10 @@ public final class DifferingStates {
      */
     private final Map<State, Waiting> running = new HashMap<>();
 
-    /**
-     * A state in the queue for the paging rules. The best rank comes first, and then the lower {@code number}, the
-     * older state.
-     */
-    private record AwaitingPagingRules(State state, Rank rank, int number) {}
-
-    private final Queue<AwaitingPagingRules> awaitingPagingRules = new PriorityQueue<>(
-            Comparator.comparing(AwaitingPagingRules::rank).thenComparingInt(AwaitingPagingRules::number));
-    /** Every state that has ever been in {@link #awaitingPagingRules}, so that none is checked twice. */
-    private final Set<State> queuedForPagingRules = new HashSet<>();
-
     /** Every state that has ever been queued for a turn. */
-    private final Map<State, DifferingState> byState = new HashMap<>();
-    /**
-     * A <em>feature</em> that has occurred together with a difference. A feature is anything that can earn a state a
-     * {@link Rank}, such as a fact or a value, written as text.
-     */
-    private record SeenFeature(List<String> differing, String feature) {}
-
-    /** What the differing states so far have shown. A state is ranked by what it adds to this set. */
-    private final Set<SeenFeature> seenFeatures = new HashSet<>();
-    /** See {@link #causes()}. */
+    private final Map<State, DifferingState> everQueued = new HashMap<>();
+    private final DifferenceRanker ranker = new DifferenceRanker();
+    private final PagingCheckQueue pagingChecks = new PagingCheckQueue();
     private final List<DifferingState> causes = new ArrayList<>();
 
     /** For each difference, the moves that have turned it into another difference. */
@@ -130,30 +93,29 @@ public final class DifferingStates {
     private int longestChain;
 
     /**
-     * Queues a state whose pages differ, unless nothing about it is new. If its chain has reached {@link
-     * #MAX_CHAIN_CALLS}, the state is not followed further, and is queued only for the paging rules.
+     * Queues a state whose pages differ, unless nothing about it is new. A state whose chain has reached {@link
+     * #MAX_CHAIN_CALLS} gets no turn, and is only checked against the rules on reclaim and mlock.
      */
     void add(PageDifference difference) {
         State state = difference.after();
-        // If the kernels differed before the last call already, this state continues the chain of that earlier state.
-        // Otherwise "earlier" is null. depth() is the number of calls after the start state.
-        DifferingState earlier = state.depth() == 0 ? null : byState.get(state.before());
-        if (earlier != null && !earlier.differing.equals(difference.differing())) {
+        // The state continues a chain if the kernels differed before its last call already.
+        DifferingState previousInChain = state.depth() == 0 ? null : everQueued.get(state.before());
+        if (previousInChain != null && !previousInChain.differing.equals(difference.differing())) {
             movesChangingDifference
-                    .computeIfAbsent(earlier.differing, absent -> new LinkedHashSet<>())
+                    .computeIfAbsent(previousInChain.differing, absent -> new LinkedHashSet<>())
                     .add(state.last());
         }
-        int calls = earlier == null ? 0 : earlier.calls + 1;
+        int calls = previousInChain == null ? 0 : previousInChain.calls + 1;
         if (calls >= MAX_CHAIN_CALLS) {
-            queueForPagingRules(state, Rank.NEW_PAIR);
+            pagingChecks.add(state, Rank.NEW_PAIR);
             return;
         }
-        Rank rank = recordAndRank(difference);
+        Rank rank = ranker.recordAndRank(difference);
         if (rank == null) {
             // Nothing about this state is new.
             return;
         }
-        queueForPagingRules(state, rank);
+        pagingChecks.add(state, rank);
         DifferingState candidate =
                 new DifferingState(state, difference.differing(), calls, /* isFirst= */ rank == Rank.NEW_DIFFERENCE);
         enqueue(candidate, penalty(difference, rank, calls));
@@ -165,32 +127,24 @@ public final class DifferingStates {
 
     /** Returns the penalty with which a state enters the queue. */
     private static int penalty(PageDifference difference, Rank rank, int callsInChain) {
-        // The number of binary digits of the quotient: 0 for a cheap program, and 1 more for each doubling.
-        int costPenalty = Integer.SIZE - Integer.numberOfLeadingZeros(difference.steps() / CHEAP_STEPS);
+        int costPenalty = SearchBudget.costPenalty(difference.steps());
         int unusualValuesPenalty = difference.after().start().unusual().size() / UNUSUAL_VALUES_PER_PENALTY;
         return PENALTY_PER_RANK * rank.ordinal() + callsInChain + costPenalty + unusualValuesPenalty;
     }
 
-    private void queueForPagingRules(State state, Rank rank) {
-        if (queuedForPagingRules.add(state)) {
-            awaitingPagingRules.add(new AwaitingPagingRules(state, rank, queuedForPagingRules.size()));
-        }
-    }
-
-    /** Takes the next state to check against the paging rules. Returns null if none is waiting. */
+    /** Takes the next state to check against the rules on reclaim and mlock. Returns null if none is waiting. */
     public @Nullable State nextForPagingRules() {
-        AwaitingPagingRules next = awaitingPagingRules.poll();
-        return next == null ? null : next.state;
+        return pagingChecks.poll();
     }
 
     /** The number of states that {@link #nextForPagingRules} has yet to return. */
     public long waitingForPagingRules() {
-        return awaitingPagingRules.size();
+        return pagingChecks.size();
     }
 
     /**
-     * Queues the first state in which an <em>observable</em>, such as a counter or a call's result, differs, even if
-     * its pages agree. A wrong flag of a VMA, for example, may reach the pages only with a later call.
+     * Queues the first state in which a certain counter or result differs, even if its pages agree. A wrong flag of a
+     * VMA, for example, may reach the pages only with a later call.
      */
     void addFirstOfObservable(State state) {
         enqueue(
@@ -200,40 +154,13 @@ public final class DifferingStates {
 
     /** Queues a state for a turn, unless it has been queued before. */
     private void enqueue(DifferingState candidate, int penalty) {
-        if (byState.putIfAbsent(candidate.state, candidate) == null) {
-            waiting.add(new Waiting(candidate, penalty, byState.size()));
+        if (everQueued.putIfAbsent(candidate.state, candidate) == null) {
+            waiting.add(new Waiting(candidate, penalty, everQueued.size()));
         }
     }
 
     /**
-     * Records the features of a difference, and returns the best rank that has a new feature. Returns null if none is
-     * new.
-     */
-    private @Nullable Rank recordAndRank(PageDifference difference) {
-        List<String> differing = difference.differing();
-        // Each rank has a list of features, and the state earns the rank if one of them is new. ofBase() lists the
-        // facts of the base's pages, and key() is a digest of the states of both kernels.
-        Map<Rank, List<?>> features = Map.of(
-                Rank.NEW_DIFFERENCE, List.of(differing),
-                Rank.NEW_FACT, difference.ofBase(),
-                Rank.NEW_VALUE, difference.after().start().values(),
-                Rank.NEW_PAIR, List.of(difference.key()));
-        // The loop goes on after the best rank is found, since every feature must be recorded.
-        Rank best = null;
-        for (Rank rank : Rank.values()) {
-            for (Object feature : features.getOrDefault(rank, List.of())) {
-                boolean isNew = seenFeatures.add(new SeenFeature(differing, String.valueOf(feature)));
-                if (isNew && best == null) {
-                    best = rank;
-                }
-            }
-        }
-        return best;
-    }
-
-    /**
-     * Returns the states that begin a chain and have one of the two best ranks. The last call of each has caused its
-     * difference. The list only grows.
+     * Returns the states whose last call first made the kernels differ, and did so in a new way. The list only grows.
      */
     public List<DifferingState> causes() {
         return causes;
@@ -252,20 +179,20 @@ public final class DifferingStates {
      * with a higher penalty. A state is dropped if no call is left to make in it. A state whose pages do not differ
      * gets only one turn.
      *
-     * @param calls chooses the calls of a turn
+     * @param chooseMoves chooses the calls of a turn
      * @return null if no differing state has a call left
      */
-    public @Nullable Plan nextTurn(Function<DifferingState, List<Move>> calls) {
+    public @Nullable Turn nextTurn(Function<DifferingState, List<Move>> chooseMoves) {
         for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {
             DifferingState candidate = next.candidate;
-            List<Move> moves = calls.apply(candidate);
+            List<Move> moves = chooseMoves.apply(candidate);
             if (moves.isEmpty()) {
                 continue;
             }
             if (!candidate.differing.isEmpty()) {
-                running.put(candidate.state, new Waiting(candidate, next.penalty + PENALTY_PER_TURN, next.number));
+                running.put(candidate.state, new Waiting(candidate, next.penalty + PENALTY_PER_TURN, next.arrival));
             }
-            return new Plan(candidate.state, moves, Checks.FOLLOW);
+            return new Turn(candidate.state, moves);
         }
         return null;
     }
@@ -285,10 +212,9 @@ public final class DifferingStates {
     void count(JobResult result) {
         for (JobResult.TestedTransition tested : result.transitions()) {
             Transition transition = tested.transition();
-            DifferingState candidate = byState.get(transition.from());
+            DifferingState candidate = everQueued.get(transition.from());
             boolean isReadBack = transition.result() == Result.PASSED || transition.result() == Result.COMPARED;
-            // A plain transition has no injected failure. An idle transition makes no call of its own.
-            if (candidate != null && isReadBack && transition.plain() && !transition.idle()) {
+            if (candidate != null && isReadBack && transition.hasCallWithoutInjectedFailure()) {
                 followed.add(candidate.state);
                 chainEnds.add(transition.after());
                 longestChain = Math.max(longestChain, candidate.calls + 1);
@@ -298,7 +224,7 @@ public final class DifferingStates {
 
     /** The number of differing states in which no further call has been made. */
     public long unfollowed() {
-        return byState.size() - followed.size();
+        return everQueued.size() - followed.size();
     }
 
     /** The number of differing states in which a further call has been made. */

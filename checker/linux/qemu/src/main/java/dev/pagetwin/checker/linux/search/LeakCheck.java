@@ -57,7 +57,6 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
         Runner runner = worker.tested().runner();
         List<Outcome> outcomes = new ArrayList<>();
         List<Program> batch = new ArrayList<>();
-        // The loop also ends if a stop is requested.
         for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {
             if (batch.isEmpty()) {
                 runner.reset(programs.get(i).setup());

@@ -26,4 +26,9 @@ public record Patch(Code changed, Code functions, Code old) {
                 .toArray();
         return new Patch(code, functions.isEmpty() ? code : new Code(bounds), Code.of(old));
     }
+
+    /** Whether the instructions {@code executed} include a changed one. */
+    public boolean isRunBy(Code executed) {
+        return !executed.within(changed).isEmpty();
+    }
 }

@@ -51,12 +51,12 @@ public record PreemptionPoints(
         Call setup = program.setup();
         Call call = program.calls().get(index).with(Arg.KILL, 0);
         List<Call> earlier = program.calls().subList(0, index);
-        Subject subject = new Subject(runner, unused -> {});
-        Profile real = subject.profile(new Program(setup, earlier), call, unused -> {});
+        Subject kernel = new Subject(runner, unused -> {});
+        Profile real = kernel.profile(new Program(setup, earlier), call, unused -> {});
         if (real == null) {
             return null;
         }
-        int latency = subject.latency(Runner.bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP)));
+        int latency = kernel.latency(Runner.bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP)));
         // An interrupt arrives later than its delay, so the latency is subtracted.
         IntUnaryOperator toDelay = time -> Math.max(0, Math.min(Arg.DELAY.max(), time - latency));
         Profile recorded = Objects.requireNonNullElse(
@@ -98,13 +98,13 @@ public record PreemptionPoints(
     }
 
     /** Profiles a call on a VM that records its accesses. Returns null if the kernel has no such VM. */
-    private static @Nullable Profile profileWithAccesses(Vm.Image image, Program path, Call call) {
+    private static @Nullable Profile profileWithAccesses(Vm.Image image, Program prefix, Call call) {
         Vm.Image recording = image.recording();
         if (recording == null) {
             return null;
         }
         try (Runner recorder = new Runner(recording)) {
-            return new Subject(recorder, unused -> {}).profile(path, call, unused -> {});
+            return new Subject(recorder, unused -> {}).profile(prefix, call, unused -> {});
         }
     }
 

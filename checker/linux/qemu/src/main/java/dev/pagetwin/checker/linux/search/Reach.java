@@ -34,7 +34,7 @@ public record Reach(int path, int context, List<Integer> sites, boolean differs)
      * Adds the base's path through its old code, as negative sites. A patch that deletes a condition has no branch to
      * tell apart the cases that it now treats alike, but the base has.
      */
-    Reach withBase(Code old, List<Trace.Branch> branches, boolean baseDiffers) {
+    public Reach withBase(Code old, List<Trace.Branch> branches, boolean baseDiffers) {
         List<Integer> ofBoth = new ArrayList<>(sites);
         sites(old, branches).forEach(site -> ofBoth.add(~site));
         return new Reach(hash(ofBoth), context, ofBoth, baseDiffers);

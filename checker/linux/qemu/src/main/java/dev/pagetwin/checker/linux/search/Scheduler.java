@@ -94,10 +94,10 @@ public final class Scheduler {
     private final Deque<Running> running = new ArrayDeque<>();
 
     /** The results of sources that do not steer the search. The corpus gets them once the search has ended. */
-    private final List<JobResult> heldBack = new ArrayList<>();
+    private final List<JobResult> resultsOfSideSources = new ArrayList<>();
 
     /** The steps spent by the sources that steer the search. */
-    private long spent;
+    private long steeringSteps;
 
     public Scheduler(Corpus corpus, List<Share> shares) {
         this.corpus = corpus;
@@ -135,12 +135,12 @@ public final class Scheduler {
     public void run(Engine engine, SearchBudget budget, Listener listener) {
         try (engine) {
             runUntil(budget.steps(), engine, listener);
-            if (budget.extended() > spent && !listener.shouldStop() && listener.wantsMore(corpus)) {
+            if (budget.extended() > steeringSteps && !listener.shouldStop() && listener.wantsMore(corpus)) {
                 runUntil(budget.extended(), engine, listener);
             }
         } finally {
-            heldBack.forEach(corpus::add);
-            heldBack.clear();
+            resultsOfSideSources.forEach(corpus::add);
+            resultsOfSideSources.clear();
         }
     }
 
@@ -151,8 +151,8 @@ public final class Scheduler {
      * @throws GuestException if QEMU fails
      */
     public void runUntil(long limit, Engine engine, Listener listener) {
-        while (spent < limit && !listener.shouldStop()) {
-            listener.progress(spent, limit);
+        while (steeringSteps < limit && !listener.shouldStop()) {
+            listener.progress(steeringSteps, limit);
             submitJobs(limit, engine);
             if (running.isEmpty()) {
                 return;
@@ -168,14 +168,14 @@ public final class Scheduler {
     private void submitJobs(long limit, Engine engine) {
         // Near the end of the budget, fewer jobs are planned ahead, so that little work is submitted and never used.
         // Only half of the remaining budget is planned, and at least one job.
-        long jobsLeftInBudget = (limit - spent) / SearchBudget.STEPS_PER_JOB;
-        long maxJobsAhead = SearchBudget.window(spent);
+        long jobsLeftInBudget = (limit - steeringSteps) / SearchBudget.STEPS_PER_JOB;
+        long maxJobsAhead = SearchBudget.window(steeringSteps);
         long maxRunningJobs = Math.min(maxJobsAhead, 1 + jobsLeftInBudget / 2);
         for (Account account : accounts) {
-            // This is account.spent / spent <= weight / 100, without a division.
-            boolean isWithinShare = account.spent * PERCENT <= spent * account.share.weight();
-            boolean mayRunExtraJob = account.runningJobs == 0 && isWithinShare;
-            if (!account.steersSearch() && mayRunExtraJob) {
+            // This is account.spent / steeringSteps <= weight / 100, without a division.
+            boolean isWithinShare = account.spent * PERCENT <= steeringSteps * account.share.weight();
+            boolean mayRunSideJob = account.runningJobs == 0 && isWithinShare;
+            if (!account.steersSearch() && mayRunSideJob) {
                 submitNext(account, engine);
             }
         }
@@ -227,7 +227,7 @@ public final class Scheduler {
         if (account.steersSearch()) {
             corpus.add(result);
         } else {
-            heldBack.add(result);
+            resultsOfSideSources.add(result);
         }
         account.share.source().learn(finished.job, result);
         long stepsOfJob = result.steps();
@@ -238,7 +238,7 @@ public final class Scheduler {
         account.testsRun += result.testsRun(strategy);
         account.spent += cost;
         if (account.steersSearch()) {
-            spent += cost;
+            steeringSteps += cost;
         }
     }
 

@@ -45,9 +45,12 @@ public record SearchBudget(long steps, long extended) {
     private static final int BEFORE_INDEX_DIVISOR = 6;
     private static final int INDEX_FACTOR = 3;
     private static final int MAX_INDEX_STEPS = 90_000;
-    private static final int MIN_WINDOW = 4;
-    private static final int MAX_WINDOW = 1024;
+    private static final int MIN_JOBS_AHEAD = 4;
+    private static final int MAX_JOBS_AHEAD = 1024;
     private static final int TWO_CPUS_EVERY = 4;
+
+    /** Programs that cost fewer steps than this count as equally cheap. */
+    private static final int CHEAP_STEPS = 8;
 
     public static SearchBudget of(long steps) {
         return new SearchBudget(steps, steps);
@@ -71,12 +74,17 @@ public record SearchBudget(long steps, long extended) {
      * the plans most. It grows so that a long search can keep a cluster busy. It must not depend on the engine.
      */
     static int window(long spent) {
-        return (int) Math.min(MAX_WINDOW, MIN_WINDOW + Math.sqrt(spent) / 6);
+        return (int) Math.min(MAX_JOBS_AHEAD, MIN_JOBS_AHEAD + Math.sqrt(spent) / 6);
+    }
+
+    /** Rates the cost of a program for a queue: 0 if the program is cheap, and 1 more for each doubling of its cost. */
+    static int costPenalty(int steps) {
+        return Integer.SIZE - Integer.numberOfLeadingZeros(steps / CHEAP_STEPS);
     }
 
     /** The number of CPUs for a source's n-th job. */
     public static int cpus(int job, Capabilities kernel) {
-        boolean due = job > JOBS_BEFORE_TWO_CPUS && job % TWO_CPUS_EVERY == 0;
-        return due && kernel.has(Feature.TWO_CPUS) ? 2 : 1;
+        boolean isTurnOfTwoCpus = job > JOBS_BEFORE_TWO_CPUS && job % TWO_CPUS_EVERY == 0;
+        return isTurnOfTwoCpus && kernel.has(Feature.TWO_CPUS) ? 2 : 1;
     }
 }

@@ -19,17 +19,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * One kernel, with or without the patch, as a {@link Job} uses it. The class wraps a {@link Runner}, and counts the
- * job's work. Not thread-safe.
+ * job's work in the steps of the {@link SearchBudget}. Not thread-safe.
  *
- * <p>A job usually tries many calls in one state of memory. A <em>path</em> here is the program that leads to that
- * state. {@link #enter} runs the path and <em>pauses</em> it, which saves a snapshot of the guest. {@link #resume} then
- * runs further calls from there.
+ * <p>A job usually tries many calls in one state of memory, so its programs share a <em>prefix</em> that builds the
+ * state. {@link #enter} runs the prefix and saves a snapshot of the guest. {@link #resume} then runs further calls from
+ * there.
  *
- * <p>An {@link Outcome} is the judged result of a run. It is {@code paused()} if the program has passed so far, and can
- * go on. In a race, a call's <em>delay</em> is the number of instructions after which an interrupt preempts it.
- *
- * <p>Work is counted in the steps of the {@link SearchBudget}, which derive from guest instructions and not from time.
- * The count does not depend on earlier jobs, so a job costs the same on any worker.
+ * <p>The count of work does not depend on earlier jobs, so a job costs the same on any worker.
  */
 public final class Subject {
     /** How many races {@link #latency} measures. */
@@ -54,16 +50,16 @@ public final class Subject {
     /** The runner's cost before this job began. */
     private final long startCost;
 
-    /** The cached results of {@link #profile}. The key is the whole program: the path, and then the call. */
+    /** The cached results of {@link #profile}. The key is the whole program: the prefix, and then the call. */
     private final Map<Program, Profile> profiles = new HashMap<>();
 
-    /** The cost of entering and resuming paths, in guest instructions. Whole programs are counted by the runner. */
+    /** The cost of entering and resuming prefixes, in guest instructions. Whole programs are counted by the runner. */
     private long instructions;
 
     /**
-     * The path at which the guest has its snapshot, and whose work is counted already. Null if there is no such path.
+     * The prefix at which the guest has its snapshot, and whose work is counted already. Null if there is no such prefix.
      */
-    private @Nullable Program enteredPath;
+    private @Nullable Program enteredPrefix;
 
     /**
      * The outcome of a call, and all that a process can observe after it. The counters in {@code behaviour} are
@@ -74,7 +70,7 @@ public final class Subject {
     /**
      * Starts counting the work of a job.
      *
-     * @param listener gets the outcome of each path that is entered, resumed or profiled
+     * @param listener gets the outcome of each prefix that is entered, resumed or profiled
      */
     public Subject(Runner runner, Consumer<Outcome> listener) {
         this.runner = runner;
@@ -84,10 +80,10 @@ public final class Subject {
 
     /**
      * Returns the runner, for running whole programs. Their work is counted too. Running a whole program discards the
-     * snapshot, so the entered path is forgotten here.
+     * snapshot, so the entered prefix is forgotten here.
      */
     public Runner runner() {
-        enteredPath = null;
+        enteredPrefix = null;
         return runner;
     }
 
@@ -101,12 +97,12 @@ public final class Subject {
         return cost / RUNNER_COST_PER_STEP;
     }
 
-    /** Runs a path and pauses. Entering the same path again costs only a restore. */
-    public Outcome enter(Program path) {
-        Outcome outcome = runner.pauseAfter(/* earlier= */ null, path);
-        boolean onlyRestored = outcome.paused() && Objects.equals(path, enteredPath);
+    /** Runs a prefix, and saves a snapshot if it passes. Entering the same prefix again costs only a restore. */
+    public Outcome enter(Program prefix) {
+        Outcome outcome = runner.pauseAfter(/* earlier= */ null, prefix);
+        boolean onlyRestored = outcome.paused() && Objects.equals(prefix, enteredPrefix);
         if (!onlyRestored) {
-            enteredPath = path;
+            enteredPrefix = prefix;
             // Entering is charged as two further requests to the guest, besides the run itself.
             instructions += 2 * SearchBudget.REQUEST_INSTRUCTIONS;
             countAndReport(outcome);
@@ -115,23 +111,23 @@ public final class Subject {
     }
 
     /**
-     * Runs the rest of a program that begins with the entered path.
+     * Runs the rest of a program that begins with the entered prefix.
      *
-     * <p>The guest keeps the path's setup, which is the first line of a program and holds its settings. Only one
+     * <p>The guest keeps the prefix's setup, which is the first line of a program and holds its settings. Only one
      * setting is taken from {@code program}: {@link Arg#UNCHECKED}, which says that the specification does not judge
      * the results.
      */
-    public Outcome resume(Program path, Program program) {
-        Program withSetupOfPath = new Program(path.setup(), program.calls());
-        Outcome outcome = runner.resume(withSetupOfPath, /* unchecked= */ program.uses(Arg.UNCHECKED));
+    public Outcome resume(Program prefix, Program program) {
+        Program withSetupOfPrefix = new Program(prefix.setup(), program.calls());
+        Outcome outcome = runner.resume(withSetupOfPrefix, /* unchecked= */ program.uses(Arg.UNCHECKED));
         countAndReport(outcome);
         return outcome;
     }
 
-    /** Enters a path and, if that succeeds, runs the rest of the program from there. */
-    public Outcome run(Program path, Program program) {
-        Outcome start = enter(path);
-        return start.paused() ? resume(path, program) : start;
+    /** Enters a prefix and, if that succeeds, runs the rest of the program from there. */
+    public Outcome run(Program prefix, Program program) {
+        Outcome start = enter(prefix);
+        return start.paused() ? resume(prefix, program) : start;
     }
 
     /** Adds the work of one run in the guest, and passes its outcome to the listener. */
@@ -141,22 +137,22 @@ public final class Subject {
     }
 
     /**
-     * Makes one call after a path, and observes its effect.
+     * Makes one call after a prefix, and observes its effect.
      *
-     * @param earlier another program to run before the path, or null for none
-     * @param whole the path, the call, and then the calls that observe its effect
+     * @param earlier another program to run before the prefix, or null for none
+     * @param whole the prefix, the call, and then the calls that observe its effect
      */
-    public Observed observe(@Nullable Program earlier, Program path, Program whole) {
-        int callNumber = path.calls().size() + 1;
-        Outcome outcome = earlier == null ? enter(path) : runner().pauseAfter(earlier, path);
+    public Observed observe(@Nullable Program earlier, Program prefix, Program whole) {
+        int callNumber = prefix.calls().size() + 1;
+        Outcome outcome = earlier == null ? enter(prefix) : runner().pauseAfter(earlier, prefix);
         Map<String, Long> countersBefore = Map.of();
         // First run: read the system's counters as they are before the call. This is a run of its own, so that reading
         // them cannot affect the call.
         if (outcome.paused()) {
-            Program withCounterReads = path.then(counterReads(whole, callNumber));
-            boolean readsCounters = !withCounterReads.equals(path);
+            Program withCounterReads = prefix.then(counterReads(whole, callNumber));
+            boolean readsCounters = !withCounterReads.equals(prefix);
             if (readsCounters) {
-                outcome = resume(path, withCounterReads);
+                outcome = resume(prefix, withCounterReads);
                 countersBefore = Behaviour.of(
                                 withCounterReads, outcome.trace(), callNumber, /* startCounters= */ Map.of())
                         .counters();
@@ -165,7 +161,7 @@ public final class Subject {
         // Second run: go back to the snapshot, and make the call and its observations.
         if (outcome.paused()) {
             runner.vm().restore();
-            outcome = resume(path, whole);
+            outcome = resume(prefix, whole);
         }
         return new Observed(outcome, Behaviour.of(whole, outcome.trace(), callNumber, countersBefore));
     }
@@ -185,18 +181,18 @@ public final class Subject {
     }
 
     /**
-     * Times a call that runs without a race after a path, to learn where it can be interrupted.
+     * Times a call that runs without a race after a prefix, to learn where it can be interrupted.
      *
      * @param judge gets the outcome, which may be a crash
-     * @return null if the path or the call does not run to its end
+     * @return null if the prefix or the call does not run to its end
      */
-    public @Nullable Profile profile(Program path, Call call, Consumer<Outcome> judge) {
-        Program program = path.then(List.of(call.with(Arg.RACE, 0).with(Arg.DELAY, 0)));
+    public @Nullable Profile profile(Program prefix, Call call, Consumer<Outcome> judge) {
+        Program program = prefix.then(List.of(call.with(Arg.RACE, 0).with(Arg.DELAY, 0)));
         Profile cached = profiles.get(program);
         if (cached != null) {
             return cached;
         }
-        if (!enter(path).paused()) {
+        if (!enter(prefix).paused()) {
             return null;
         }
         Outcome outcome = runner.profile(program);

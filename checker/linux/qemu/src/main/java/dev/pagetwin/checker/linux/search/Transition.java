@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One tested call: the state in which it was made, the call, and its result. This is the basic test of the directed
- * search. A {@link Visit} makes transitions, and the {@link Corpus} collects them.
+ * One tested call: the state of memory in which it was made, the call, and its result. This is the basic test of the
+ * directed search. Jobs make transitions, and the {@link Corpus} collects them.
  *
  * @param from the state before the call
  * @param move the call, with its pages given relative to the folio under test
@@ -61,14 +61,24 @@ public record Transition(
         return from.start().unusual().size() + 2 * from.depth();
     }
 
-    /** Whether the transition only builds its state and reads it back; see {@link Move#IDLE}. */
+    /** Whether the transition only builds its state and reads the pages back, with no call between the two. */
     public boolean idle() {
         return move.equals(Move.IDLE);
+    }
+
+    /** Whether the transition tests a call of its own, and not only the building of its state. */
+    public boolean hasCall() {
+        return !idle();
     }
 
     /** Whether the call ran without an injected failure or SIGKILL. */
     public boolean plain() {
         return !move.injected();
+    }
+
+    /** Whether the transition tests a call of its own, and injects no failure or SIGKILL into it. */
+    public boolean hasCallWithoutInjectedFailure() {
+        return hasCall() && plain();
     }
 
     /** Whether the search has checked the effect of the call. */
@@ -86,8 +96,17 @@ public record Transition(
     }
 
     /** Returns a copy with another result, and without observations. */
-    Transition with(Result other) {
+    public Transition with(Result other) {
         return new Transition(from, move, program, reach, steps, other, List.of(), List.of());
+    }
+
+    /** Returns a copy with all that the checks after the call have found. */
+    public Transition withObservations(
+            Result checkedResult,
+            Reach checkedReach,
+            List<PageState> observedPages,
+            List<Behaviour.Difference> foundDifferences) {
+        return new Transition(from, move, program, checkedReach, steps, checkedResult, observedPages, foundDifferences);
     }
 
     /** Whether a full comparison has found differences from the kernel without the patch. */
@@ -99,9 +118,14 @@ public record Transition(
         return result == Result.FAILED || result == Result.FAILED_PRIVATELY;
     }
 
+    /** Whether the call ran a changed instruction. */
     public boolean ranPatch() {
-        // The path identifies the changed code that the call ran, and is 0 if there is none.
-        return reach.path() != 0;
+        return reach.path() != Reach.NONE.path();
+    }
+
+    /** Whether the call ran any instruction of a function that the patch changes. */
+    public boolean enteredChangedFunction() {
+        return reach.context() != Reach.NONE.context();
     }
 
     /**

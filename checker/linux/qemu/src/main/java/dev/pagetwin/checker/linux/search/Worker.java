@@ -25,13 +25,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>{@link #tested} and {@link #base} run programs on the kernel under test and on the kernel without the patch.
  *   <li>{@link #report}, {@link #compare} and {@link #count} add to the job's {@link #result}.
- *   <li>{@link #hasSpent} tells the job when to end. Work is measured in the <em>steps</em> of the
- *       {@link SearchBudget}.
+ *   <li>{@link #hasSpent} tells the job when it has used its part of the {@link SearchBudget}.
  * </ul>
  *
  * <p>A worker holds VMs only during a job. Variables named {@code ours} belong to the kernel under test, and those
- * named {@code theirs} to the <em>base</em>, the kernel without the patch. An {@link Outcome} is the judged run of one
- * program. A {@link Finding} is a failure together with the program that shows it.
+ * named {@code theirs} to the base.
  */
 public final class Worker implements Stop {
     private final Kernels kernels;
@@ -74,25 +72,13 @@ public final class Worker implements Stop {
         // Closing a runner releases its VMs. The runner itself can be used again.
         try (Runner ours = testedRunner;
                 @Nullable Runner theirs = baseRunner) {
-            // The runner outlives the job, so forget what it has collected for the previous job.
-            ours.coverage().clear();
-            ours.forReview().clear();
-            ours.errorsBetweenPrograms().clear();
-            // After each run, count the checks that were made, and record which way the changed branches went.
-            tested = new Subject(ours, outcome -> {
-                result.statistics().addChecks(outcome);
-                result.branches().addAll(outcome.trace().branches());
-            });
+            forgetPreviousJob(ours);
+            tested = new Subject(ours, this::addChecksAndBranches);
             base = theirs == null ? null : new Subject(theirs, this::addBaseBranches);
             if (!shouldStop()) {
                 job.run(this);
             }
-            result.coverage().or(ours.coverage());
-            // Count the rules that did not fail the program, but that ask for a review by a person.
-            ours.forReview().forEach(rule -> result.statistics().add(CounterGroup.REVIEW, rule, 1));
-            // Count the errors that the executor, the test program in the guest, has had between two programs.
-            ours.errorsBetweenPrograms().forEach(error -> count(CounterGroup.EXECUTOR_ERROR, error.toString(), 1));
-            count(Counter.STEPS, SearchBudget.JOB_OVERHEAD + steps());
+            addTotalsOfJob(ours);
         } catch (GuestException e) {
             if (result.failures().isEmpty()) {
                 throw e;
@@ -101,6 +87,28 @@ public final class Worker implements Stop {
             result.errors().add(String.valueOf(e.getMessage()));
         }
         return result;
+    }
+
+    private static void forgetPreviousJob(Runner runner) {
+        runner.coverage().clear();
+        runner.forReview().clear();
+        runner.errorsBetweenPrograms().clear();
+    }
+
+    /** Adds to the result what the runner of the kernel under test has collected during the job, and the job's cost. */
+    private void addTotalsOfJob(Runner ours) {
+        result.coverage().or(ours.coverage());
+        // Count the rules that did not fail the program, but that ask for a review by a person.
+        ours.forReview().forEach(rule -> result.statistics().add(CounterGroup.REVIEW, rule, 1));
+        // Count the errors that the executor, the test program in the guest, has had between two programs.
+        ours.errorsBetweenPrograms().forEach(error -> count(CounterGroup.EXECUTOR_ERROR, error.toString(), 1));
+        count(Counter.STEPS, SearchBudget.JOB_OVERHEAD + steps());
+    }
+
+    /** Counts the checks that were made in a run, and records which way the changed branches went. */
+    private void addChecksAndBranches(Outcome outcome) {
+        result.statistics().addChecks(outcome);
+        result.branches().addAll(outcome.trace().branches());
     }
 
     /**
@@ -131,11 +139,11 @@ public final class Worker implements Stop {
     }
 
     /**
-     * Times a call that follows the program {@code path} on the kernel under test, and reports any failure. Returns
-     * null if the path or the call does not run to its end.
+     * Times a call that follows the program {@code prefix} on the kernel under test, and reports any failure. Returns
+     * null if the prefix or the call does not run to its end.
      */
-    public @Nullable Profile profile(Program path, Call call) {
-        return tested.profile(path, call, outcome -> report(/* earlier= */ List.of(), outcome, /* theirs= */ null));
+    public @Nullable Profile profile(Program prefix, Call call) {
+        return tested.profile(prefix, call, outcome -> report(/* earlier= */ List.of(), outcome, /* theirs= */ null));
     }
 
     /**
@@ -157,7 +165,6 @@ public final class Worker implements Stop {
         return tested.steps() + (base == null ? 0 : base.steps());
     }
 
-    /** Whether the search is to stop. */
     @Override
     public boolean shouldStop() {
         return stop.shouldStop();
@@ -211,7 +218,6 @@ public final class Worker implements Stop {
         count(Counter.CHECKED_FOR_REGRESSIONS, 1);
         Failure regression = Regression.between(theirs, ours);
         if (regression != null) {
-            // cut() drops the calls after the failing call.
             Finding finding = new Finding(ours.program(), regression).cut();
             result.failures().add(new JobResult.Failed(finding));
         }

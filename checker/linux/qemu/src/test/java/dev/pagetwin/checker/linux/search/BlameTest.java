@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -110,7 +110,7 @@ class BlameTest {
         List<Bug> bugs = FakeSearch.of(base + "; shift " + shift, base, CallType.COLD, CallType.MIGRATE)
                 .seeded(seed)
                 .until(search -> !search.bugs().isEmpty())
-                .make(Checks.DIRECTED, "default; madvise.cold", "default; migrate")
+                .make(TransitionChecks.DIRECTED, "default; madvise.cold", "default; migrate")
                 .check(LONG, Strategy.RACES, Strategy.FAULT_INJECTION)
                 .bugs();
         assertThat(bugs).isNotEmpty().allMatch(Bug::isKnown);

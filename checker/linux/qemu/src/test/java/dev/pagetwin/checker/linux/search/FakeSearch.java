@@ -11,7 +11,6 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.Scheduler.Share;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.search.state.Dice;
@@ -19,7 +18,10 @@ import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.strategy.SavedPrograms;
 import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
-import dev.pagetwin.checker.linux.search.strategy.SlowPaths;
+import dev.pagetwin.checker.linux.search.strategy.slow.SlowPaths;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
+import dev.pagetwin.checker.linux.search.tester.TransitionJob;
+import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Bugs;
 import dev.pagetwin.checker.linux.triage.Judge;
@@ -123,12 +125,12 @@ public final class FakeSearch implements Scheduler.Listener {
     }
 
     /** Makes the last move of each state, so that the corpus has it. */
-    public FakeSearch make(Checks checks, String... states) {
-        List<Visit.Plan> plans = Stream.of(states)
+    public FakeSearch make(TransitionChecks checks, String... states) {
+        List<TransitionPlan> plans = Stream.of(states)
                 .map(State::parse)
-                .map(state -> new Visit.Plan(state.before(), List.of(state.last()), checks))
+                .map(state -> new TransitionPlan(state.before(), List.of(state.last()), checks))
                 .toList();
-        return run(new Visit.Batch(plans, Long.MAX_VALUE));
+        return run(new TransitionJob(plans, Long.MAX_VALUE));
     }
 
     public FakeSearch run(Job job) {

@@ -7,10 +7,10 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
 import dev.pagetwin.checker.linux.search.Scheduler.Share;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.List;
@@ -26,10 +26,10 @@ public class IndexTest {
         IndexBuilder builder = new IndexBuilder(FakeVm.functions(), Progress.NONE, Stop.NEVER);
         FakeSearch.of("warning made_up on mlock", null)
                 .until(unused -> false)
-                .make(Checks.DIRECTED, "default; madvise.cold fail-nth=1", "default; fork; fork; madvise.cold")
-                .make(Checks.DIRECTED, "default; fork; madvise.cold", "default; mprotect fail-nth=1")
-                .make(Checks.DIRECTED, "default; munlock", "default; fork; munlock", "backing=shared; fork; munlock")
-                .make(Checks.DIRECTED, "default; mlock", "tags=none; mlock")
+                .make(TransitionChecks.DIRECTED, "default; madvise.cold fail-nth=1", "default; fork; fork; madvise.cold")
+                .make(TransitionChecks.DIRECTED, "default; fork; madvise.cold", "default; mprotect fail-nth=1")
+                .make(TransitionChecks.DIRECTED, "default; munlock", "default; fork; munlock", "backing=shared; fork; munlock")
+                .make(TransitionChecks.DIRECTED, "default; mlock", "tags=none; mlock")
                 .replaying(
                         FakeSearch.input("cold", "setup; mmap; madvise.cold; read"),
                         FakeSearch.input("plain", "setup; mmap; read"),

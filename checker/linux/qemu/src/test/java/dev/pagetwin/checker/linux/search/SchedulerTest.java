@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.search.Scheduler.Share;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.StartState;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -114,8 +114,8 @@ class SchedulerTest {
         FakeSearch search = FakeSearch.of("", null, CallType.COLD, CallType.MLOCK);
         Dimension.VALUES.stream()
                 .map(value -> search.corpus.validStartStates().vary(StartState.DEFAULT, List.of(value)))
-                .forEach(start -> search.make(Checks.DIRECTED, start + "; madvise.cold"));
-        search.make(Checks.DIRECTED, "default; mlock", "default; fork");
+                .forEach(start -> search.make(TransitionChecks.DIRECTED, start + "; madvise.cold"));
+        search.make(TransitionChecks.DIRECTED, "default; mlock", "default; fork");
         List<CallType> turns = new CorpusQueue(search.corpus, Integer.MAX_VALUE, unused -> true)
                 .next(100).stream().map(transition -> transition.move().type()).toList();
         assertThat(turns).containsOnly(CallType.COLD, CallType.MLOCK);
@@ -125,12 +125,12 @@ class SchedulerTest {
     @Test
     void anyCallIsWorthWorkUntilEachChangedFunctionHasRun() {
         FakeSearch search = FakeSearch.of("", null, CallType.COLD, CallType.MLOCK);
-        search.make(Checks.DIRECTED, "default; mlock");
+        search.make(TransitionChecks.DIRECTED, "default; mlock");
         assertThat(search.corpus.maxUsefulDistance()).isEqualTo(Corpus.Distance.FAR);
         // If an error path were enough, the strategies that start from plain calls would have none.
-        search.make(Checks.DIRECTED, "default; madvise.cold fail-nth=1");
+        search.make(TransitionChecks.DIRECTED, "default; madvise.cold fail-nth=1");
         assertThat(search.corpus.maxUsefulDistance()).isEqualTo(Corpus.Distance.NEAR);
-        search.make(Checks.DIRECTED, "default; madvise.cold");
+        search.make(TransitionChecks.DIRECTED, "default; madvise.cold");
         assertThat(search.corpus.maxUsefulDistance()).isEqualTo(Corpus.Distance.HIT);
     }
 }

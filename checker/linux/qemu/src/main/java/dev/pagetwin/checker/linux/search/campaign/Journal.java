@@ -30,12 +30,12 @@ public final class Journal implements Engine {
      * The class of a transition (one tested call). The corpus tracks executed code separately for different classes, so
      * code counts as known only within one class.
      */
-    private record Kind(boolean failed, boolean ranPatch, boolean enteredChangedFunction, boolean differs) {
-        static Kind of(Transition transition) {
-            return new Kind(
+    private record TransitionClass(boolean failed, boolean ranPatch, boolean enteredChangedFunction, boolean differs) {
+        static TransitionClass of(Transition transition) {
+            return new TransitionClass(
                     transition.failed(),
                     transition.ranPatch(),
-                    transition.reach().context() != 0,
+                    transition.enteredChangedFunction(),
                     transition.hasDifferences());
         }
     }
@@ -45,7 +45,7 @@ public final class Journal implements Engine {
     private final Stop stop;
     private final Deque<Pending> pending = new ArrayDeque<>();
     private final BitSet coverage = new BitSet();
-    private final Map<Kind, BitSet> codeByKind = new HashMap<>();
+    private final Map<TransitionClass, BitSet> codeByClass = new HashMap<>();
     /**
      * A digest of all jobs so far. The result of the latest job is saved under this name. A saved result omits the
      * kernel code that earlier jobs have run, so it is valid only after the same earlier jobs.
@@ -96,7 +96,7 @@ public final class Journal implements Engine {
         result.transitions().replaceAll(tested -> {
             Transition transition = tested.transition();
 
-            BitSet knownCode = codeByKind.computeIfAbsent(Kind.of(transition), absent -> new BitSet());
+            BitSet knownCode = codeByClass.computeIfAbsent(TransitionClass.of(transition), absent -> new BitSet());
             boolean isNew = tested.code().addTo(knownCode);
             return isNew ? tested : new JobResult.TestedTransition(transition, Code.NONE, tested.key());
         });

@@ -57,9 +57,9 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
      * The resources of an installed shipment.
      *
      * @param files the temporary copies of the kernel files
-     * @param idle the workers that are not running a job
+     * @param idleWorkers the workers that are not running a job
      */
-    private record Installed(Kernels kernels, List<VmPool> pools, List<Path> files, Deque<Worker> idle) {
+    private record Installed(Kernels kernels, List<VmPool> pools, List<Path> files, Deque<Worker> idleWorkers) {
         void close() {
             pools.forEach(VmPool::close);
             files.removeIf(file -> file.toFile().delete());
@@ -75,34 +75,34 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
      * @throws Runner.Crash if the kernel crashes with no program running
      */
     JobResult run(Job job, Stop stop) throws IOException {
-        Installed guests = installed(stop);
-        Worker idle = guests.idle.poll();
-        Worker worker = idle == null ? new Worker(guests.kernels, Stop.NEVER) : idle;
+        Installed installation = installed(stop);
+        Worker idle = installation.idleWorkers.poll();
+        Worker worker = idle == null ? new Worker(installation.kernels, Stop.NEVER) : idle;
         JobResult result = worker.run(job);
-        guests.idle.push(worker);
+        installation.idleWorkers.push(worker);
         return result;
     }
 
     /** Ends the guests that this process has for this shipment. */
     void release() {
         synchronized (INSTALLED) {
-            Installed guests = INSTALLED.remove(id);
-            if (guests != null) {
-                guests.close();
+            Installed installation = INSTALLED.remove(id);
+            if (installation != null) {
+                installation.close();
             }
         }
     }
 
     private Installed installed(Stop stop) throws IOException {
         synchronized (INSTALLED) {
-            Installed guests = INSTALLED.get(id);
-            if (guests == null) {
+            Installed installation = INSTALLED.get(id);
+            if (installation == null) {
                 INSTALLED.values().forEach(Installed::close);
                 INSTALLED.clear();
-                guests = install(stop);
-                INSTALLED.put(id, guests);
+                installation = install(stop);
+                INSTALLED.put(id, installation);
             }
-            return guests;
+            return installation;
         }
     }
 

@@ -4,7 +4,6 @@ import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallTable;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
-import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.litmus.AnyCalls;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -15,43 +14,28 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Range;
 import dev.pagetwin.checker.litmus.syscall.Step;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A test program under construction, together with the VMAs that the specification predicts after its calls. Immutable:
- * {@link #then} returns a new address space.
+ * A test program under construction, together with the VMAs that the specification predicts after its calls. The jobs
+ * of a search use it to turn a {@link State} into a program that a kernel can run. Immutable: {@link #then} returns a
+ * new address space.
  *
- * <p>Each test is about one range of pages, called <em>the folio</em> here even if it consists of small pages. The
- * class is used in three steps:
+ * <p>Each test is about one range of pages, called "the folio" even if it consists of small pages. A test is built in
+ * three stages:
  *
  * <ol>
- *   <li>{@link #of} turns a {@link State} into the calls that build it on one kernel.
- *   <li>{@link #place} turns a {@link Move}, whose pages are relative to the folio, into a call with real page numbers.
- *       {@link MovePlacer} does that work.
- *   <li>{@link #observation} and {@link #readBack} give the calls that end a test: they report the states of the pages,
- *       swap the pages out, and read them again. {@link ReadBackCalls} builds the calls that swap out and read back.
+ *   <li>{@link #of} gives the calls that map the folio, and bring it into the wanted state.
+ *   <li>{@link #place} turns a {@link Move}, such as "mprotect the head page", into a call with real page numbers.
+ *   <li>{@link #observation} and {@link #readBack} give the calls that end the test: they report the states of the
+ *       pages, swap the pages out, and read them again.
  * </ol>
- *
- * <p>A <em>window</em> is one of the few address ranges, each of the folio's size, to which calls may move the folio;
- * see {@link Mapping}. A program is <em>unchecked</em> if the specification does not define one of its calls, and so
- * does not judge its results. Addresses ({@code va}) are page numbers, and {@code mm} is the number of a process. The
- * <em>setup</em> is a program's first call, which holds the settings of the whole program.
  */
 public final class AddressSpace {
 
-    /** In a folio with more pages than this, a test reads and writes only a few sample pages. */
-    static final int MAX_ACCESSED_PAGES = 128;
-
-    /** How long a program sleeps to let swap I/O finish. The I/O of one folio takes a fraction of this time. */
-    private static final int IO_WAIT_MICROSECONDS = 3000;
-
     private final Capabilities kernel;
-    /** Where the folio is mapped at first (page 0), its size in pages, and the first page of each window. */
+    /** Where the folio is mapped at first, and where calls may move it. */
     private final Mapping mapping;
     /** The calls of the program so far, without its setup call. */
     private final List<Call> calls;
@@ -83,7 +67,7 @@ public final class AddressSpace {
         return space;
     }
 
-    /** The calls so far. The program is unchecked if the specification does not define one of them. */
+    /** The program so far. */
     public Program program() {
         return new Program(memory.setup(), calls);
     }
@@ -100,19 +84,13 @@ public final class AddressSpace {
 
     /**
      * Returns the address space after further calls, which may race. If the specification does not define them, the
-     * whole program is applied again as an unchecked program, in which more calls are allowed.
+     * whole program is applied again as an {@link Arg#UNCHECKED} program. Such a program may make more calls, but the
+     * specification does not judge its results.
      *
      * @return null if the calls cannot be made even then, or leave no process alive
      */
     public @Nullable AddressSpace then(List<Call> furtherCalls) {
-        Program added = new Program(memory.setup(), furtherCalls);
-        boolean kernelSupportsCalls = kernel.lacks(added) == null;
-        Memory after = kernelSupportsCalls ? memory : null;
-        // A step is one call, or several calls that race. predict() returns null if the step is undefined. From then on
-        // "after" stays null, as it does if the kernel lacks a feature.
-        for (Step step : added.steps()) {
-            after = after == null ? null : step.predict(after);
-        }
+        Memory after = predictIfSupported(new Program(memory.setup(), furtherCalls));
         if (after == null) {
             if (memory.unchecked()) {
                 return null;
@@ -125,8 +103,18 @@ public final class AddressSpace {
         return next.processes().isEmpty() ? null : next;
     }
 
+    /** Returns the specification's state after more calls. Null if one is undefined, or the kernel does not have it. */
+    private @Nullable Memory predictIfSupported(Program added) {
+        boolean kernelSupportsCalls = kernel.lacks(added) == null;
+        Memory after = kernelSupportsCalls ? memory : null;
+        for (Step step : added.steps()) {
+            after = after == null ? null : step.predict(after);
+        }
+        return after;
+    }
+
     /**
-     * Starts again from an empty address space with the same windows, and applies another setup and other calls.
+     * Starts again from an empty address space with the same layout, and applies another setup call and other calls.
      * Returns null as {@link #then(List)} does.
      */
     public @Nullable AddressSpace replaying(Call setup, List<Call> others) {
@@ -135,7 +123,7 @@ public final class AddressSpace {
 
     /** Returns the call that a move stands for in this address space, with the error that it must return, if any. */
     public Call place(Move move) {
-        return place(move, folio(move.call().mm()));
+        return place(move, windows().folio(move.call().mm()));
     }
 
     /** Returns the call that a move stands for if the folio is taken to be the given range. */
@@ -143,51 +131,14 @@ public final class AddressSpace {
         return new MovePlacer(mapping, memory, calls).place(move, folio);
     }
 
-    /**
-     * Returns where the folio is in a process. It starts at page 0; a child inherits its place, and a call such as
-     * mremap can change its place.
-     */
-    Range folio(int mm) {
-        int[] firstPageByProcess = new int[Memory.PROCESSES];
-        for (Call call : calls) {
-            if (call.type() == CallType.FORK) {
-                firstPageByProcess[call.get(Arg.CHILD)] = firstPageByProcess[call.mm()];
-            } else if (call.type().takes(Arg.TO)) {
-                boolean movesWholeFolio = call.va() == firstPageByProcess[call.mm()] && call.len() == mapping.size();
-                if (movesWholeFolio) {
-                    firstPageByProcess[call.mm()] = call.get(Arg.TO);
-                }
-            }
-        }
-        return new Range(mm, firstPageByProcess[mm], mapping.size());
+    /** Returns where the pages under test are now. */
+    FolioWindows windows() {
+        return new FolioWindows(mapping, memory, calls);
     }
 
     /** Returns the numbers of the live processes, in ascending order. */
     List<Integer> processes() {
-        return IntStream.range(0, Memory.PROCESSES)
-                .filter(memory::alive)
-                .boxed()
-                .toList();
-    }
-
-    /**
-     * Returns the ranges to observe and read back: for each process its folio, and each other window in which it has a
-     * VMA.
-     */
-    List<Range> windows() {
-        Set<Range> windows = new LinkedHashSet<>();
-        for (int mm : processes()) {
-            windows.add(folio(mm));
-            for (int va : mapping.windows()) {
-                Range window = new Range(mm, va, mapping.size());
-                boolean hasVma =
-                        samples(window).stream().anyMatch(page -> vma(page).mapped());
-                if (hasVma) {
-                    windows.add(window);
-                }
-            }
-        }
-        return List.copyOf(windows);
+        return windows().processes();
     }
 
     /**
@@ -207,10 +158,7 @@ public final class AddressSpace {
      * the observed pages, and the calls that have an effect which cannot be observed.
      */
     public String key(List<PageState> pages) {
-        List<Vma> vmas = windows().stream()
-                .flatMap(window -> samples(window).stream())
-                .map(this::vma)
-                .toList();
+        List<Vma> vmas = windows().sampledVmas();
         // abstracted() drops a page's place in the LRU lists, which would make too many states look different.
         List<Integer> pageHashes =
                 pages.stream().map(page -> page.abstracted().hashCode()).toList();
@@ -224,42 +172,19 @@ public final class AddressSpace {
         return Digest.of(List.of(vmas, pageHashes, unobservableCalls).toString());
     }
 
-    /**
-     * Returns the calls that report the states of the pages in each window, beginning with the folio. With {@code
-     * withCounters}, further calls report the VMAs of each process and the counters of the system.
-     */
+    /** Returns the calls so far, followed by calls that report the states of the pages. */
+    public Program programWithPageReport() {
+        return program(observation(/* withCounters= */ false));
+    }
+
+    /** Returns the program on which two kernels are compared: it reports pages and counters, and then reads back. */
+    public Program comparisonProgram() {
+        return program(observation(/* withCounters= */ true)).then(readBack());
+    }
+
+    /** Returns the calls that report the states of the pages, and if asked also the VMAs and the system's counters. */
     public List<Call> observation(boolean withCounters) {
-        CallType last = lastCall().type();
-        // Swap I/O that is in flight advances during direct I/O, by an amount that depends on the scheduler. So that
-        // the observation is repeatable, it first waits until that swap I/O has ended.
-        boolean afterDirectIo = last == CallType.DIRECT_READ || last == CallType.DIRECT_WRITE;
-        List<Call> observing = new ArrayList<>(afterDirectIo ? awaitIo() : List.of());
-        windows().forEach(window -> observing.add(on(Call.of(CallType.OBSERVE), window)));
-        if (withCounters) {
-            observing.addAll(awaitIo());
-            processes().forEach(mm -> observing.add(observe("process").with(Arg.MM, mm)));
-            observing.add(observe("system"));
-        }
-        return observing;
-    }
-
-    /**
-     * Returns a call that drains the per-CPU LRU batches.
-     *
-     * <p>move_pages() drains them even if its page is unmapped. So it is called on the unmapped page after the second
-     * window, where it has no other effect. If move_pages() is not available, the call reads the system's counters
-     * instead. That also drains the batches, but it is slower and can hide a leaked page.
-     */
-    Call drain() {
-        int pageAfterSecondWindow = 2 * mapping.size();
-        Call migrate = byFirstProcess(CallType.MIGRATE).with(Arg.VA, pageAfterSecondWindow);
-        boolean canMigrate = memory.defines(migrate) && kernel.lacks(memory.setup(), migrate) == null;
-        return canMigrate ? migrate : observe("system");
-    }
-
-    /** Returns an observe call for a value of {@link Arg#VIEW}, such as {@code process} or {@code system}. */
-    public Call observe(String view) {
-        return byFirstProcess(CallType.OBSERVE).with(Arg.VIEW, view);
+        return helperCalls().observation(withCounters);
     }
 
     /**
@@ -270,34 +195,18 @@ public final class AddressSpace {
         return new ReadBackCalls(this, mapping.mmap()).build();
     }
 
-    /** The calls that reclaim some pages and wait for their I/O. Empty for hugetlb pages, which cannot be reclaimed. */
-    List<Call> eviction(List<Range> ranges) {
-        List<Call> evicting = new ArrayList<>();
-        if (memory.hugetlb()) {
-            return evicting;
-        }
-        ranges.forEach(range -> evicting.add(on(Call.of(CallType.PAGEOUT), range)));
-        evicting.addAll(awaitIo());
-        // MADV_PAGEOUT leaves a page in the swap cache if the I/O is asynchronous (SLOW_IO), and leaves it mapped if
-        // KSM has shared it. Only a reclaim of the whole memory cgroup removes the page in these cases.
-        boolean mayStayInMemory = memory.setup().has(Arg.SLOW_IO) || hasCalled(CallType.KSM);
-        if (mayStayInMemory && kernel.has(Feature.MEMCG)) {
-            if (hasCalled(CallType.KSM)) {
-                // Clear the accessed bits, so that reclaim regards the pages as unused.
-                evicting.add(byFirstProcess(CallType.INSPECT).with(Arg.WALK, "clear_refs"));
-            }
-            int largestRangeLength = ranges.stream().mapToInt(Range::len).max().orElse(1);
-            evicting.add(byFirstProcess(CallType.RECLAIM).with(Arg.LEN, largestRangeLength));
-        }
-        return evicting;
+    /** Returns an observe call for a value of {@link Arg#VIEW}, such as {@code process} or {@code system}. */
+    public Call observe(String view) {
+        return helperCalls().observe(view);
     }
 
     /** The call that waits for swap I/O, or none if all I/O is synchronous. */
     public List<Call> awaitIo() {
-        if (!memory.setup().has(Arg.SLOW_IO)) {
-            return List.of();
-        }
-        return List.of(byFirstProcess(CallType.SLEEP).with(Arg.WAIT, IO_WAIT_MICROSECONDS));
+        return helperCalls().awaitIo();
+    }
+
+    HelperCalls helperCalls() {
+        return new HelperCalls(this, kernel);
     }
 
     boolean hasCalled(CallType type) {
@@ -306,31 +215,6 @@ public final class AddressSpace {
 
     Call lastCall() {
         return calls.get(calls.size() - 1);
-    }
-
-    private Vma vma(Range page) {
-        return memory.vma(page.mm(), page.va());
-    }
-
-    /** Returns a call by the first live process, for calls whose process does not matter. */
-    Call byFirstProcess(CallType type) {
-        return Call.of(type).with(Arg.MM, processes().get(0));
-    }
-
-    /**
-     * Returns the pages of a window that a test reads and writes. That is the whole window if it is small, and
-     * otherwise only its {@link #samples}.
-     */
-    static List<Range> accessed(Range window) {
-        return window.len() <= MAX_ACCESSED_PAGES ? List.of(window) : samples(window);
-    }
-
-    /** Returns the head, middle and tail page of a window. */
-    static List<Range> samples(Range window) {
-        return PageState.samples(0, window.len()).stream()
-                .distinct()
-                .map(window::page)
-                .toList();
     }
 
     /** Returns a call with the process and the pages of a range. */

@@ -9,32 +9,23 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds a covering array for {@link StartStates#covering}: a short list of start states in which every valid
- * <em>combination</em> of values occurs. A start state describes a prepared mapping, and has one <em>value</em> in each
- * <em>dimension</em>; {@code folio=pmd} is a value of the dimension {@code folio}. A combination is a pair of values of
- * any two dimensions, or a triple of values of dimensions that describe the page itself.
+ * Builds a covering array for {@link StartStates#covering}: a short list of start states in which each valid pair of
+ * values, such as {@code folio=pmd} with {@code place=swap}, occurs at least once. Some triples are covered too; see
+ * {@link ValueCombinations}. The algorithm is greedy:
  *
- * <p>The algorithm is greedy. It takes a random combination that no state covers yet. For each other dimension, in
- * random order, it adds the value that covers the most further combinations and keeps the state valid. It marks the
- * combinations of the new state as covered, and repeats.
- *
- * <p>Two kinds of state are <em>weak</em> tests. In an <em>unchecked</em> state the specification does not judge reads.
- * In a <em>halved</em> state only half of the pages have one of the values. A weak state covers a combination only if
- * the combination includes a value that causes the weakness. All other combinations must still occur in a state that is
- * not weak.
- *
- * <p>The <em>plainest</em> state with some values has the defaults in all other dimensions, wherever that is valid.
+ * <ol>
+ *   <li>Take a random combination of values that no state covers yet.
+ *   <li>For each other dimension, in random order, add the value that covers the most further combinations and keeps
+ *       the state valid.
+ *   <li>Mark the combinations of the new state as covered, and repeat.
+ * </ol>
  */
 final class CoveringArray {
-    private static final int VALUE_COUNT = Dimension.VALUES.size();
-
     /** The values that treat the two halves of the pages differently. */
     private static final Set<Value> HALVING_VALUES = Dimension.VALUES.stream()
             .filter(value -> {
@@ -43,10 +34,10 @@ final class CoveringArray {
             })
             .collect(Collectors.toSet());
 
-    /** Returns the plainest valid state that has some values, or null if there is none. */
+    /** Returns the valid state nearest to the default that has some values, or null if there is none. */
     private final Function<List<Value>, @Nullable StartState> completeState;
 
-    /** The combinations that no state covers yet, numbered by {@link #encode}. */
+    /** The combinations that no state covers yet, numbered by {@link ValueCombinations}. */
     private final BitSet uncovered = new BitSet();
 
     private final Dice dice;
@@ -54,22 +45,22 @@ final class CoveringArray {
     /**
      * Prepares to build one array.
      *
-     * @param completeState returns the plainest valid state that has the given values, or null if there is none
+     * @param completeState returns the valid state nearest to the default that has the given values, or null if there is none
      */
     CoveringArray(Function<List<Value>, @Nullable StartState> completeState, Dice dice) {
         this.dice = dice;
         this.completeState = completeState;
     }
 
-    /** Returns the states, with the plainest first. Combinations that no valid state has are skipped. */
+    /** Returns the states, with the one nearest to the default first. Combinations that no valid state has are skipped. */
     List<StartState> build() {
         // At first, every combination is uncovered.
-        Dimension.VALUES.forEach(value -> forEachCombination(value, Dimension.VALUES, uncovered::set));
+        Dimension.VALUES.forEach(value -> ValueCombinations.forEachWith(value, Dimension.VALUES, uncovered::set));
         List<StartState> states = new ArrayList<>();
         for (int combination : dice.shuffled(uncovered.stream().boxed().toList())) {
             // An earlier state may have covered this combination by now.
             boolean isStillUncovered = uncovered.get(combination);
-            StartState state = isStillUncovered ? growState(new ArrayList<>(decode(combination))) : null;
+            StartState state = isStillUncovered ? growState(new ArrayList<>(ValueCombinations.decode(combination))) : null;
             if (state != null) {
                 states.add(state);
             }
@@ -77,9 +68,9 @@ final class CoveringArray {
             uncovered.clear(combination);
         }
         Set<StartState> ordered = new LinkedHashSet<>();
-        StartState plainest = completeState.apply(List.of());
-        if (plainest != null) {
-            ordered.add(plainest);
+        StartState nearestToDefault = completeState.apply(List.of());
+        if (nearestToDefault != null) {
+            ordered.add(nearestToDefault);
         }
 
         // Halved states go to the end of the list (false sorts before true), which a search seldom has the budget to
@@ -95,29 +86,39 @@ final class CoveringArray {
      * the resulting state, or null if no valid state has the initial values.
      */
     private @Nullable StartState growState(List<Value> chosen) {
-        StartState plainest = completeState.apply(chosen);
-        if (plainest == null) {
+        StartState nearestToDefault = completeState.apply(chosen);
+        if (nearestToDefault == null) {
             return null;
         }
-        boolean unchecked = plainest.values().stream().anyMatch(Value::unchecked);
-        boolean halved = plainest.halvedValue() != null;
-        // A weak state covers only the combinations with a value that makes it weak; see the class comment.
-        IntPredicate isNewlyCovered = combination -> uncovered.get(combination)
-                && (!unchecked || decode(combination).stream().anyMatch(Value::unchecked))
-                && (!halved || decode(combination).stream().anyMatch(CoveringArray::makesHalvesDiffer));
+        boolean unchecked = nearestToDefault.values().stream().anyMatch(Value::unchecked);
+        boolean halved = nearestToDefault.halvedValue() != null;
+        IntPredicate isNewlyCovered =
+                combination -> uncovered.get(combination) && countsAsTestOf(combination, unchecked, halved);
         for (Dimension dimension : dice.shuffled(Dimension.ALL)) {
             if (Collections.disjoint(chosen, dimension.values())) {
                 addBestValue(dimension, chosen, isNewlyCovered);
             }
         }
         for (Value value : chosen) {
-            forEachCombination(value, chosen, combination -> {
+            ValueCombinations.forEachWith(value, chosen, combination -> {
                 if (isNewlyCovered.test(combination)) {
                     uncovered.clear(combination);
                 }
             });
         }
         return completeState.apply(chosen);
+    }
+
+    /**
+     * Whether a state that has a combination counts as a test of it. Two kinds of state are weak tests: those whose
+     * reads the specification does not judge, and those in which only half of the pages have one of the values. A weak
+     * state counts only if the combination includes a value that causes the weakness.
+     */
+    private static boolean countsAsTestOf(int combination, boolean stateIsUnchecked, boolean stateIsHalved) {
+        if (stateIsUnchecked && ValueCombinations.decode(combination).stream().noneMatch(Value::unchecked)) {
+            return false;
+        }
+        return !stateIsHalved || ValueCombinations.decode(combination).stream().anyMatch(CoveringArray::makesHalvesDiffer);
     }
 
     /**
@@ -132,9 +133,9 @@ final class CoveringArray {
         List<Value> candidates =
                 breaksTiesAtRandom ? dice.shuffled(dimension.values()) : new ArrayList<>(dimension.values());
         // For each candidate, by its id: how many new combinations it would cover.
-        int[] gains = new int[VALUE_COUNT];
+        int[] gains = new int[Dimension.VALUES.size()];
         for (Value value : candidates) {
-            forEachCombination(value, chosen, combination -> {
+            ValueCombinations.forEachWith(value, chosen, combination -> {
                 if (isNewlyCovered.test(combination)) {
                     gains[value.id()]++;
                 }
@@ -154,59 +155,7 @@ final class CoveringArray {
         }
     }
 
-    /**
-     * Calls {@code action} with the encoded number of each pair and triple that {@code value} forms with {@code
-     * others}.
-     */
-    private static void forEachCombination(Value value, List<Value> others, IntConsumer action) {
-        for (Value second : others) {
-            if (second.dimension() == value.dimension()) {
-                continue;
-            }
-            // A pair is encoded as a triple that repeats its greater id.
-            action.accept(encode(value.id(), second.id(), Math.max(value.id(), second.id())));
-            if (!describesPage(value) || !describesPage(second)) {
-                continue;
-            }
-            for (Value third : others) {
-                // Requiring a later dimension for the third value visits each triple only once.
-                if (third.dimension() > second.dimension()
-                        && third.dimension() != value.dimension()
-                        && describesPage(third)) {
-                    action.accept(encode(value.id(), second.id(), third.id()));
-                }
-            }
-        }
-    }
-
     private static boolean makesHalvesDiffer(Value value) {
         return HALVING_VALUES.contains(value);
-    }
-
-    /** Whether a value's dimension describes the page itself, so that its triples are covered too. */
-    private static boolean describesPage(Value value) {
-        return Dimension.ALL.get(value.dimension()).ofPage();
-    }
-
-    /**
-     * Returns the number of a combination, given the ids of its values. The ids are sorted, so that their order does
-     * not matter, and then used as the three digits of a number in base {@link #VALUE_COUNT}.
-     */
-    private static int encode(int a, int b, int c) {
-        int smallest = Math.min(a, Math.min(b, c));
-        int greatest = Math.max(a, Math.max(b, c));
-        int middle = a + b + c - smallest - greatest;
-        return (smallest * VALUE_COUNT + middle) * VALUE_COUNT + greatest;
-    }
-
-    /** The inverse of {@link #encode}. */
-    private static List<Value> decode(int number) {
-        int smallest = number / VALUE_COUNT / VALUE_COUNT;
-        int middle = number / VALUE_COUNT % VALUE_COUNT;
-        int greatest = number % VALUE_COUNT;
-        return IntStream.of(smallest, middle, greatest)
-                .distinct()
-                .mapToObj(Dimension.VALUES::get)
-                .toList();
     }
 }

@@ -15,12 +15,24 @@ public final class Dice {
         this.random = new SplittableRandom(seed);
     }
 
+    /** Draws a number from 0 to {@code bound - 1}. */
     public int below(int bound) {
         return random.nextInt(bound);
     }
 
+    /** Returns true one time in {@code n}. */
     public boolean oneIn(int n) {
         return below(n) == 0;
+    }
+
+    /** Returns true in {@code times} of {@code outOf} draws. */
+    public boolean timesOutOf(int times, int outOf) {
+        return below(outOf) < times;
+    }
+
+    /** Returns true with the given probability, rounded up to a whole percent. */
+    public boolean withProbability(double probability) {
+        return below(100) < 100 * probability;
     }
 
     /** Draws one of the values. A value that is listed twice is twice as likely. */

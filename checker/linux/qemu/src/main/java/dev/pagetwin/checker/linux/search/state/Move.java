@@ -18,7 +18,7 @@ import java.util.Locale;
  * @param to where the call moves them, if it moves pages
  */
 public record Move(Call call, Part part, Destination to) {
-    /** Does nothing. Its transition stands for the calls that build the state, and those that read it back. */
+    /** Stands for making no call. A test of this move only builds its state and reads the pages back. */
     public static final Move IDLE = of(Call.of(CallType.SLEEP), Part.WHOLE);
 
     /** Where a call moves pages. */
@@ -68,7 +68,7 @@ public record Move(Call call, Part part, Destination to) {
         return call.has(Arg.FAIL_NTH) || call.has(Arg.KILL);
     }
 
-    /** The call without its process and pages. */
+    /** The call as process 0 would make it. Moves that differ only in their process and pages give the same call. */
     public Call kind() {
         return call.with(Arg.MM, 0);
     }

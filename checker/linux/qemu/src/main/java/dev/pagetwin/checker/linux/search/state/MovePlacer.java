@@ -111,7 +111,7 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
             // The pages after the first window, moved down if they would exceed the program's addresses.
             case NEXT -> new Range(folio.mm(), Math.min(size, memory.pages() - size), size);
         };
-        if (move.type().access() && size > AddressSpace.MAX_ACCESSED_PAGES) {
+        if (move.type().access() && size > FolioWindows.MAX_ACCESSED_PAGES) {
             return new Range(range.mm(), range.va(), Math.min(range.len(), SHORTENED_ACCESS_PAGES));
         }
         return range;

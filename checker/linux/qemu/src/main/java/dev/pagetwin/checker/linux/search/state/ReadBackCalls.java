@@ -40,7 +40,7 @@ final class ReadBackCalls {
     /** Returns all calls of the read-back, in order. */
     List<Call> build() {
         List<Integer> processes = space.processes();
-        List<Range> windows = space.windows();
+        List<Range> windows = space.windows().usedWindows();
         int survivor = processes.get(0);
         List<Range> survivorWindows =
                 windows.stream().filter(window -> window.mm() == survivor).toList();
@@ -58,7 +58,7 @@ final class ReadBackCalls {
         if (memory.hugetlb() || space.hasCalled(CallType.MLOCK)) {
             // A last call checks the kernel's accounting of huge or locked pages.
             CallType accountingCheck = memory.hugetlb() || memory.unchecked() ? CallType.MUNMAP_ALL : CallType.VMLCK;
-            calls.add(space.byFirstProcess(accountingCheck));
+            calls.add(space.helperCalls().byFirstProcess(accountingCheck));
         }
         return calls;
     }
@@ -75,13 +75,13 @@ final class ReadBackCalls {
         if (!unmaps || !isEvictableFile || !memory.defines(mmap)) {
             return List.of();
         }
-        List<Call> reads = AddressSpace.samples(mmap.range()).stream()
+        List<Call> reads = FolioWindows.samples(mmap.range()).stream()
                 .map(page -> on(CallType.READ, page))
                 .toList();
         List<Call> calls = new ArrayList<>();
         calls.add(mmap);
         calls.addAll(reads);
-        calls.addAll(space.eviction(AddressSpace.accessed(mmap.range())));
+        calls.addAll(space.helperCalls().eviction(FolioWindows.accessedPages(mmap.range())));
         calls.addAll(reads);
         return calls;
     }
@@ -92,8 +92,8 @@ final class ReadBackCalls {
      */
     private List<Call> evictAndRead(List<Range> windows) {
         List<Range> accessedRanges = new ArrayList<>();
-        windows.forEach(window -> accessedRanges.addAll(AddressSpace.accessed(window)));
-        List<Call> calls = space.eviction(accessedRanges);
+        windows.forEach(window -> accessedRanges.addAll(FolioWindows.accessedPages(window)));
+        List<Call> calls = space.helperCalls().eviction(accessedRanges);
         List<Range> pages = windows.stream().flatMap(this::pagesToRead).toList();
         for (Range page : pages) {
             Vma vma = memory.vma(page.mm(), page.va());
@@ -136,7 +136,7 @@ final class ReadBackCalls {
         Stream<Range> edges = Stream.of(last.va() - 1, last.va(), last.end() - 1, last.end())
                 .filter(va -> window.va() <= va && va < window.end())
                 .map(va -> window.page(va - window.va()));
-        return Stream.concat(AddressSpace.samples(window).stream(), edges).distinct();
+        return Stream.concat(FolioWindows.samples(window).stream(), edges).distinct();
     }
 
     private static Call on(CallType type, Range range) {

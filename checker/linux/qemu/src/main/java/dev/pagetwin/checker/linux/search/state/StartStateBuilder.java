@@ -42,7 +42,7 @@ final class StartStateBuilder {
                     return null;
                 }
                 Range pages =
-                        pagesOf(step, value, space.folio(step.move().call().mm()));
+                        pagesOf(step, value, space.windows().folio(step.move().call().mm()));
                 space = space.then(callsOf(step, pages, space));
             }
         }
@@ -88,7 +88,7 @@ final class StartStateBuilder {
         return switch (step.action()) {
             case CALL -> place(step.move(), pages, space);
             case WRITE -> write(pages, space);
-            case EVICT -> space.eviction(List.of(pages));
+            case EVICT -> space.helperCalls().eviction(List.of(pages));
             case ENABLE_ORDER -> List.of(mapping.setup().as(CallType.THP));
         };
     }
@@ -110,7 +110,7 @@ final class StartStateBuilder {
      */
     private static List<Call> place(Move move, Range pages, AddressSpace space) {
         if (move.type().access() && move.part() == Part.WHOLE) {
-            return AddressSpace.accessed(pages).stream()
+            return FolioWindows.accessedPages(pages).stream()
                     .map(range -> AddressSpace.on(move.call(), range))
                     .toList();
         }

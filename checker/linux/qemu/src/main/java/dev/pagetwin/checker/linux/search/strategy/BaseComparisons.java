@@ -2,8 +2,8 @@ package dev.pagetwin.checker.linux.search.strategy;
 
 import dev.pagetwin.checker.linux.search.CorpusQueue;
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
-import dev.pagetwin.checker.linux.search.Visit.Plan;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
+import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
 import java.util.List;
 import java.util.Map;
 
@@ -31,9 +31,9 @@ final class BaseComparisons extends VisitSource {
     }
 
     @Override
-    List<Plan> plans() {
+    List<TransitionPlan> plans() {
         return queue.next(TRANSITIONS_PER_JOB).stream()
-                .map(transition -> new Plan(transition.from(), List.of(transition.move()), Checks.COMPARE))
+                .map(transition -> new TransitionPlan(transition.from(), List.of(transition.move()), TransitionChecks.COMPARE))
                 .toList();
     }
 

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.search.state.Dimension.Value;
+import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 
 /** A type of call, with the two dimensions of its state that decide most about the code that it runs. */
-record CallOnFolio(CallType type, Value backing, Value folio, boolean ranPatch) {
+record CallOnFolio(CallType type, Dimension.Value backing, Dimension.Value folio, boolean ranPatch) {
     static CallOnFolio of(Transition transition) {
         return of(transition, transition.from().start());
     }

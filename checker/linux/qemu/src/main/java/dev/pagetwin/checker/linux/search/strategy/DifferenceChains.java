@@ -6,15 +6,14 @@ import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.TryCounts;
-import dev.pagetwin.checker.linux.search.Visit;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
-import dev.pagetwin.checker.linux.search.Visit.Plan;
 import dev.pagetwin.checker.linux.search.state.Alphabet;
 import dev.pagetwin.checker.linux.search.state.Dimension;
-import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
+import dev.pagetwin.checker.linux.search.tester.TransitionJob;
+import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -50,7 +49,7 @@ final class DifferenceChains extends VisitSource {
     /** How often each <em>cause</em>, a state whose last call first made the kernels differ, has been varied. */
     private final TryCounts<DifferingState> variedCauses = new TryCounts<>();
     /** For each difference, how often its variations have tried each value of a start state. */
-    private final Map<List<String>, TryCounts<Value>> triedValues = new HashMap<>();
+    private final Map<List<String>, TryCounts<Dimension.Value>> triedValues = new HashMap<>();
 
     /** For each differing state, the moves of its earlier turns. */
     private final Map<State, Set<Move>> plannedMoves = new HashMap<>();
@@ -64,40 +63,40 @@ final class DifferenceChains extends VisitSource {
     }
 
     @Override
-    List<Plan> plans() {
+    List<TransitionPlan> plans() {
         if (callsSinceVariations >= CALLS_PER_VARIATION * STATES_PER_JOB) {
             callsSinceVariations -= CALLS_PER_VARIATION * STATES_PER_JOB;
-            List<Plan> variations = planVariations();
+            List<TransitionPlan> variations = planVariations();
             if (!variations.isEmpty()) {
                 return variations;
             }
         }
-        Plan turn = differingStates.nextTurn(this::chooseMoves);
+        DifferingStates.Turn turn = differingStates.nextTurn(this::chooseMoves);
         if (turn == null) {
             return List.of();
         }
         callsSinceVariations += turn.moves().size();
-        return List.of(turn);
+        return List.of(new TransitionPlan(turn.state(), turn.moves(), TransitionChecks.FOLLOW));
     }
 
     /**
      * Takes the cause that has been varied least, and plans its last move in other start states. The first start state
      * has more default values. Each further start state has one changed value, such as another backing.
      */
-    private List<Plan> planVariations() {
-        List<Plan> plans = new ArrayList<>();
+    private List<TransitionPlan> planVariations() {
+        List<TransitionPlan> plans = new ArrayList<>();
         for (DifferingState cause : variedCauses.takeLeastTried(differingStates.causes(), 1)) {
             State state = cause.state();
-            List<Value> otherValues = dice.shuffled(Dimension.VALUES);
+            List<Dimension.Value> otherValues = dice.shuffled(Dimension.VALUES);
             otherValues.removeAll(state.start().values());
-            TryCounts<Value> tries = triedValues.computeIfAbsent(cause.differing(), absent -> new TryCounts<>());
-            List<List<Value>> changes = new ArrayList<>(List.of(drawDefaultValues()));
+            TryCounts<Dimension.Value> tries = triedValues.computeIfAbsent(cause.differing(), absent -> new TryCounts<>());
+            List<List<Dimension.Value>> changes = new ArrayList<>(List.of(drawDefaultValues()));
             tries.takeLeastTried(otherValues, STATES_PER_JOB - 1).forEach(value -> changes.add(List.of(value)));
             List<Move> earlier = state.depth() == 0 ? List.of() : state.before().moves();
-            for (List<Value> values : changes) {
+            for (List<Dimension.Value> values : changes) {
                 StartState start = corpus.validStartStates().vary(state.start(), values);
                 if (start != null) {
-                    plans.add(new Plan(new State(start, earlier), List.of(state.last()), Checks.FOLLOW));
+                    plans.add(new TransitionPlan(new State(start, earlier), List.of(state.last()), TransitionChecks.FOLLOW));
                 }
             }
         }
@@ -105,7 +104,7 @@ final class DifferenceChains extends VisitSource {
     }
 
     /** The default values of a random half of the dimensions. */
-    private List<Value> drawDefaultValues() {
+    private List<Dimension.Value> drawDefaultValues() {
         return StartState.DEFAULT.values().stream()
                 .filter(value -> dice.oneIn(2))
                 .toList();
@@ -114,7 +113,7 @@ final class DifferenceChains extends VisitSource {
     /** Chooses the moves of a state's next turn, and remembers them. */
     private List<Move> chooseMoves(DifferingState candidate) {
         Set<Move> planned = plannedMoves.computeIfAbsent(candidate.state(), absent -> new HashSet<>());
-        List<Move> moves = chooseMoves(candidate, planned);
+        List<Move> moves = chooseUnplannedMoves(candidate, planned);
         planned.addAll(moves);
         return moves;
     }
@@ -124,15 +123,15 @@ final class DifferenceChains extends VisitSource {
      * pages. Any other turn draws from the first of these lists that has a move left: the moves that have changed this
      * difference before, the moves that change pages, and all moves.
      */
-    private List<Move> chooseMoves(DifferingState candidate, Set<Move> planned) {
-        Alphabet alphabet = planner.alphabet(candidate.state());
-        List<Move> changing = movesChangingPages(alphabet, candidate.state());
+    private List<Move> chooseUnplannedMoves(DifferingState candidate, Set<Move> planned) {
+        Alphabet available = planner.alphabet(candidate.state());
+        List<Move> changing = movesChangingPages(available, candidate.state());
         if (planned.isEmpty() && candidate.isFirst()) {
             return changing;
         }
-        List<Move> dependingOnDifference = dice.shuffled(alphabet.all());
+        List<Move> dependingOnDifference = dice.shuffled(available.all());
         dependingOnDifference.retainAll(differingStates.actingOn(candidate.differing()));
-        for (List<Move> moves : List.of(dependingOnDifference, changing, planner.shuffleAndThinOut(alphabet.all()))) {
+        for (List<Move> moves : List.of(dependingOnDifference, changing, planner.shuffleAndThinOut(available.all()))) {
             List<Move> untried =
                     moves.stream().filter(move -> !planned.contains(move)).toList();
             if (!untried.isEmpty()) {
@@ -143,13 +142,13 @@ final class DifferenceChains extends VisitSource {
     }
 
     /** Returns the moves that change or use the state of pages. The last move of {@code state} is included too. */
-    private static List<Move> movesChangingPages(Alphabet alphabet, State state) {
-        List<Move> moves = new ArrayList<>(alphabet.builders());
+    private static List<Move> movesChangingPages(Alphabet available, State state) {
+        List<Move> moves = new ArrayList<>(available.builders());
         record CallByProcess(CallType type, int mm) {}
 
         // Each process gets the first move of each type, which is the call with default arguments.
         Set<CallByProcess> added = new HashSet<>();
-        for (Move move : alphabet.all()) {
+        for (Move move : available.all()) {
             boolean isFirstUse = PAGE_USING_CALLS.contains(move.type())
                     && added.add(new CallByProcess(move.type(), move.call().mm()));
             if (isFirstUse || move.equals(state.last())) {
@@ -162,7 +161,7 @@ final class DifferenceChains extends VisitSource {
     @Override
     public void learn(Job job, JobResult result) {
         super.learn(job, result);
-        if (job instanceof Visit.Batch batch) {
+        if (job instanceof TransitionJob batch) {
             batch.plans().forEach(plan -> differingStates.endTurn(plan.state()));
         }
     }

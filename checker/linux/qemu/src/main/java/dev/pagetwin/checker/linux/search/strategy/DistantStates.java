@@ -4,13 +4,12 @@ import dev.pagetwin.checker.linux.search.Corpus.Distance;
 import dev.pagetwin.checker.linux.search.CorpusQueue;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.TryCounts;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
-import dev.pagetwin.checker.linux.search.Visit.Plan;
 import dev.pagetwin.checker.linux.search.state.Dimension;
-import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
+import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +31,7 @@ final class DistantStates extends VisitSource {
     private final List<StartState> coveringStarts;
     private final boolean endsAtPatch;
     private final CorpusQueue queue;
-    private final Map<Integer, TryCounts<Value>> triedValuesByPath = new HashMap<>();
+    private final Map<Integer, TryCounts<Dimension.Value>> triedValuesByPath = new HashMap<>();
     private int startsUsed;
 
     DistantStates(VisitPlanner planner, List<StartState> coveringStarts) {
@@ -54,7 +53,7 @@ final class DistantStates extends VisitSource {
     }
 
     @Override
-    List<Plan> plans() {
+    List<TransitionPlan> plans() {
         if (endsAtPatch && corpus.plainCallRanPatch()) {
             return List.of();
         }
@@ -63,7 +62,7 @@ final class DistantStates extends VisitSource {
         if (undirected || dice.oneIn(corpus.maxUsefulDistance() == Distance.FAR ? 2 : 10)) {
             return List.of(anyCallsIn(new State(nextStart())));
         }
-        List<Plan> plans = new ArrayList<>();
+        List<TransitionPlan> plans = new ArrayList<>();
         for (Transition transition : queue.next(STATES_PER_JOB)) {
             State state = planner.stateTowards(transition, drawTargetState(transition));
             plans.add(planner.repeatIn(state, transition));
@@ -71,10 +70,10 @@ final class DistantStates extends VisitSource {
         return plans;
     }
 
-    private Plan anyCallsIn(State state) {
+    private TransitionPlan anyCallsIn(State state) {
         List<Move> moves = new ArrayList<>(List.of(Move.IDLE));
         moves.addAll(planner.leastTriedMoves(state, move -> true, MANY_CALLS));
-        return planner.plan(state, moves, Checks.DIRECTED);
+        return planner.plan(state, moves, TransitionChecks.DIRECTED);
     }
 
     /**
@@ -86,7 +85,7 @@ final class DistantStates extends VisitSource {
         if (dice.oneIn(3)) {
             return nextStart();
         }
-        TryCounts<Value> tries =
+        TryCounts<Dimension.Value> tries =
                 triedValuesByPath.computeIfAbsent(transition.reach().path(), absent -> new TryCounts<>());
         return transition.from().start().with(tries.takeLeastTried(dice.shuffled(Dimension.VALUES), VALUES_CHANGED));
     }

@@ -3,12 +3,12 @@ package dev.pagetwin.checker.linux.search.strategy;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
-import dev.pagetwin.checker.linux.search.Visit.Plan;
 import dev.pagetwin.checker.linux.search.state.Alphabet;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
+import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The breadth-first search of {@code explore}. In each state it makes every move of the {@link Alphabet}. The states
+ * The breadth-first search of {@code explore}. In each state it makes all {@link Alphabet}. The states
  * after the {@link Alphabet#builders} join the frontier, unless an equal state was reached before. A test has at most
  * {@code depth} moves.
  */
@@ -37,25 +37,25 @@ final class EveryCall extends VisitSource {
     }
 
     @Override
-    List<Plan> plans() {
+    List<TransitionPlan> plans() {
         State state = frontier.poll();
         if (state == null) {
             return List.of();
         }
         Alphabet alphabet = planner.alphabet(state);
         // Only a full comparison gives the key of the state that a move leads to.
-        List<Move> needKey = new ArrayList<>();
+        List<Move> movesNeedingKey = new ArrayList<>();
         if (state.depth() == 0) {
-            needKey.add(Move.IDLE);
+            movesNeedingKey.add(Move.IDLE);
         }
         if (state.depth() < depth - 1) {
-            needKey.addAll(alphabet.builders());
+            movesNeedingKey.addAll(alphabet.builders());
         }
-        List<Move> rest = new ArrayList<>(alphabet.all());
-        rest.removeAll(needKey);
+        List<Move> otherMoves = new ArrayList<>(alphabet.all());
+        otherMoves.removeAll(movesNeedingKey);
         return List.of(
-                new Plan(state, needKey, Checks.COMPARE),
-                new Plan(state, rest, corpus.kernels().hasChangedCode() ? Checks.COMPARE_DIRECTED : Checks.COMPARE));
+                new TransitionPlan(state, movesNeedingKey, TransitionChecks.COMPARE),
+                new TransitionPlan(state, otherMoves, corpus.kernels().hasChangedCode() ? TransitionChecks.COMPARE_DIRECTED : TransitionChecks.COMPARE));
     }
 
     @Override
@@ -70,7 +70,7 @@ final class EveryCall extends VisitSource {
             Transition transition = tested.transition();
             if (buildsState(transition)) {
                 boolean isNew = reached.add(new StateKey(transition.from().start(), tested.key()));
-                if (isNew && !transition.idle()) {
+                if (isNew && transition.hasCall()) {
                     frontier.add(transition.after());
                 }
             }
@@ -78,7 +78,7 @@ final class EveryCall extends VisitSource {
     }
 
     /**
-     * Whether the state after a transition counts as reached: the move is a builder or idle, it has not failed, and a
+     * Whether the state after a transition counts as reached: the move changes the state or is no call at all, it has not failed, and a
      * further move fits within the depth.
      */
     private boolean buildsState(Transition transition) {

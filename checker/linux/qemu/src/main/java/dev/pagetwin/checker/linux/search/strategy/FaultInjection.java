@@ -1,24 +1,19 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
-import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.CorpusQueue;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
-import dev.pagetwin.checker.linux.search.Profile;
-import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.search.Visit;
-import dev.pagetwin.checker.linux.search.Worker;
-import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayDeque;
@@ -30,27 +25,19 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tests the error paths of calls. A job is a <em>sweep</em>: it makes one call many times from the same snapshot. The
- * first time, the call's first allocation or swap I/O fails ({@code fail-nth=1}); the next time its second; and so on,
- * until the call has nothing left to fail. A sweep that reaches its limit before that is <em>capped</em>. Another kind
- * of sweep sends SIGKILL to the process during the call.
+ * Tests the error paths of calls. Each job is a {@link FailureSweep}, which repeats one call with each of its
+ * allocations failing in turn, or with SIGKILL at random moments. The calls to sweep come from three places, in this
+ * order of preference:
  *
- * <p>A {@link Move} is a call, and a {@link State} is a prepared mapping (the start state) with the moves made after
- * it. A {@link Transition} is a move that the search has tested in a state. The calls to sweep come from two places.
- * The {@link Corpus} has the transitions of this search, and each gets one sweep for each kind of {@link Injection}.
- * The <em>seeds</em> are states whose last move is already known to enter a changed function.
+ * <ol>
+ *   <li>Sweeps that were capped at their limit, and are worth continuing.
+ *   <li>The <em>seeds</em>: calls that are already known to enter a changed function when a failure is injected.
+ *   <li>The transitions of the {@link Corpus}. Each gets one sweep for each kind of {@link Injection}.
+ * </ol>
  */
 public final class FaultInjection implements Source {
-    /** The most failures that one sweep injects. A call with more allocations is usually in a loop over its pages. */
-    private static final int MAX_FAILURES_PER_SWEEP = 24;
-
     /** A capped sweep is continued only until it has injected this many failures; see {@link #mayContinue}. */
     private static final int MAX_FAILURES_IF_CONTINUED = 160;
-
-    /** At how many random moments of the call one sweep kills the process. */
-    private static final int KILLS_PER_SWEEP = 4;
-    /** The most steps of the search's budget that a sweep of failures may use. */
-    private static final int SWEEP_STEPS = 4 * SearchBudget.STEPS_PER_JOB;
 
     /** The kinds of injected failure. The first sweep of a transition has the first kind, and so on. */
     enum Injection {
@@ -68,16 +55,16 @@ public final class FaultInjection implements Source {
     /** The seeds that have had no sweep. Each is a state whose last move is the call to sweep. */
     private final Deque<State> seeds;
     /** The calls of the corpus into which a failure can be injected. */
-    private final CorpusQueue calls;
+    private final CorpusQueue corpusCalls;
 
     /** For each type of call, the state of the only sweep that may be continued. */
     private final Map<CallType, State> continuedStateByCallType = new EnumMap<>(CallType.class);
 
     /** The jobs that continue capped sweeps. They run first. */
-    private final Deque<Sweep> continuations = new ArrayDeque<>();
+    private final Deque<FailureSweep> continuations = new ArrayDeque<>();
 
-    private long sweeps;
-    private long injected;
+    private long finishedSweeps;
+    private long injectedFailures;
     /** The number of capped sweeps that are not continued. */
     private long cappedSweeps;
 
@@ -95,7 +82,7 @@ public final class FaultInjection implements Source {
                 .map(FaultInjection::withoutChosenFailure)
                 .distinct()
                 .collect(Collectors.toCollection(ArrayDeque::new));
-        this.calls =
+        this.corpusCalls =
                 new CorpusQueue(corpus, /* maxTurns= */ Injection.values().length, FaultInjection::allowsInjection);
     }
 
@@ -105,12 +92,11 @@ public final class FaultInjection implements Source {
     }
 
     /**
-     * Whether a transition can be swept. It must have a call of its own, unlike an idle transition. That call must not
-     * have an injected failure already, be expected to return an error, or be marked as unsuitable.
+     * Whether a transition has a call that can be swept. That call must not have an injected failure already, be
+     * expected to return an error, or be marked as unsuitable.
      */
     private static boolean allowsInjection(Transition transition) {
-        return !transition.idle()
-                && !transition.move().injected()
+        return transition.hasCallWithoutInjectedFailure()
                 && !transition.call().has(Arg.ERROR)
                 && !transition.move().has(CallRow.Flag.NO_INJECTION);
     }
@@ -122,12 +108,11 @@ public final class FaultInjection implements Source {
         }
         // While seeds are left, they get two jobs in three.
         boolean triesCorpus = seeds.isEmpty() || dice.oneIn(3);
-        CorpusQueue.Turn next = triesCorpus ? calls.nextTurn() : null;
+        CorpusQueue.Turn next = triesCorpus ? corpusCalls.nextTurn() : null;
         if (next == null) {
             State seed = seeds.poll();
             return seed == null ? null : sweep(seed.before(), seed.last());
         }
-        // earlier() counts how often the queue has returned this call before.
         Injection injection = Injection.values()[next.earlier()];
         return sweep(next.transition(), injection);
     }
@@ -135,8 +120,7 @@ public final class FaultInjection implements Source {
     private Job sweep(Transition transition, Injection injection) {
         State from = transition.from();
         Move move = transition.move();
-        // Look for a start state like this one, with the same folio, but whose I/O can be made to fail. vary() returns
-        // null if there is no such state.
+        // Look for a start state like this one, with the same folio, but whose I/O can be made to fail.
         List<Dimension.Value> wanted =
                 List.of(Dimension.value("io=fallible"), from.start().get("folio"));
         StartState fallible = corpus.validStartStates().vary(from.start(), wanted);
@@ -151,79 +135,24 @@ public final class FaultInjection implements Source {
     private Job sweep(State from, Move move) {
         // Normally the pages are read back after each call. A search that only builds an index uses the cheapest
         // checks.
-        Visit.Checks checks = corpus.indexing() ? Visit.Checks.DIRECTED : Visit.Checks.READ_BACK;
-        return new Sweep(from, move, dice.seed(), checks);
-    }
-
-    /**
-     * The job of one sweep. If the move has {@link Arg#KILL}, the process is killed at a few random moments of the
-     * call. Otherwise the job counts {@link Arg#FAIL_NTH} up, starting after the value in {@code move}. That value is 0
-     * unless the job continues a capped sweep.
-     */
-    record Sweep(State from, Move move, long randomSeed, Visit.Checks checks) implements Job {
-        @Override
-        public void run(Worker worker) {
-            // Build the state and take the snapshot. The result is null if that fails.
-            Visit visit = Visit.enter(worker, from);
-            if (visit == null) {
-                return;
-            }
-            if (move.call().has(Arg.KILL)) {
-                kill(worker, visit);
-            } else {
-                failEachInTurn(worker, visit);
-            }
-        }
-
-        private void failEachInTurn(Worker worker, Visit visit) {
-            int alreadyFailed = move.call().get(Arg.FAIL_NTH);
-            int lastNth = alreadyFailed + MAX_FAILURES_PER_SWEEP;
-            for (int nth = alreadyFailed + 1; nth <= lastNth && !worker.hasSpent(SWEEP_STEPS); nth++) {
-                // The outcome is null once the call has nothing left to fail.
-                Outcome outcome = visit.make(move.with(Arg.FAIL_NTH, nth), checks);
-                if (outcome != null) {
-                    worker.count(Counter.INJECTED, 1);
-                }
-                if (outcome == null || outcome.crashed()) {
-                    return;
-                }
-            }
-            worker.count(Counter.CAPPED, 1);
-        }
-
-        /** Times the call without a kill, and then kills its process at a few random moments within that time. */
-        private void kill(Worker worker, Visit visit) {
-            AddressSpace space = visit.space();
-            Profile profile = worker.profile(space.program(), space.place(move.with(Arg.KILL, 0)));
-            Dice dice = new Dice(randomSeed);
-            if (profile == null) {
-                // The call does not return, so there is no moment to draw.
-                return;
-            }
-            for (int i = 0; i < KILLS_PER_SWEEP && !worker.hasSpent(SearchBudget.STEPS_PER_JOB); i++) {
-                // The delay is the number of instructions after which the signal is sent.
-                Outcome outcome = visit.make(move.with(Arg.DELAY, profile.draw(dice)), checks);
-                if (outcome != null) {
-                    worker.count(Counter.INJECTED, 1);
-                }
-            }
-        }
+        TransitionChecks checks = corpus.indexing() ? TransitionChecks.DIRECTED : TransitionChecks.READ_BACK;
+        return new FailureSweep(from, move, dice.seed(), checks);
     }
 
     /** Counts the failures that a sweep has injected. If the sweep was capped, may queue a job that continues it. */
     @Override
     public void learn(Job job, JobResult result) {
-        Sweep sweep = (Sweep) job;
+        FailureSweep sweep = (FailureSweep) job;
         int injectedNow = (int) result.statistics().get(Counter.INJECTED);
-        sweeps++;
-        injected += injectedNow;
+        finishedSweeps++;
+        injectedFailures +=  injectedNow;
         if (result.statistics().get(Counter.CAPPED) == 0) {
             return;
         }
-        int lastFailed = sweep.move.call().get(Arg.FAIL_NTH) + injectedNow;
+        int lastFailed = sweep.move().call().get(Arg.FAIL_NTH) + injectedNow;
         if (injectedNow > 0 && lastFailed < MAX_FAILURES_IF_CONTINUED && mayContinue(sweep)) {
             continuations.add(
-                    new Sweep(sweep.from, sweep.move.with(Arg.FAIL_NTH, lastFailed), sweep.randomSeed, sweep.checks));
+                    new FailureSweep(sweep.from(), sweep.move().with(Arg.FAIL_NTH, lastFailed), sweep.randomSeed(), sweep.checks()));
         } else {
             cappedSweeps++;
         }
@@ -233,15 +162,14 @@ public final class FaultInjection implements Source {
      * Whether a capped sweep is continued. That happens only while some changed code has not run, and in only one state
      * for each type of call.
      */
-    private boolean mayContinue(Sweep sweep) {
-        // missingIn() counts the stretches of changed code that are not fully covered.
+    private boolean mayContinue(FailureSweep sweep) {
         boolean allChangedCodeRan =
                 corpus.kernels().patch().changed().missingIn(corpus.total().coverage()) == 0;
         if (allChangedCodeRan) {
             return false;
         }
-        State chosen = continuedStateByCallType.computeIfAbsent(sweep.move.type(), absent -> sweep.from);
-        return chosen.equals(sweep.from);
+        State chosen = continuedStateByCallType.computeIfAbsent(sweep.move().type(), absent -> sweep.from());
+        return chosen.equals(sweep.from());
     }
 
     /**
@@ -250,14 +178,14 @@ public final class FaultInjection implements Source {
      */
     @Override
     public long possible() {
-        long waitingCalls = calls.waiting() + seeds.size();
-        return injected + waitingCalls * injected / Math.max(1, sweeps);
+        long waitingCalls = corpusCalls.waiting() + seeds.size();
+        return injectedFailures + waitingCalls * injectedFailures / Math.max(1, finishedSweeps);
     }
 
     @Override
     public Map<String, Long> leftOut() {
         return Map.of(
                 "calls with further failures to inject",
-                cappedSweeps + continuations.size() + calls.waiting() + seeds.size());
+                cappedSweeps + continuations.size() + corpusCalls.waiting() + seeds.size());
     }
 }

@@ -3,11 +3,11 @@ package dev.pagetwin.checker.linux.search.strategy;
 import dev.pagetwin.checker.linux.search.CorpusQueue;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.TryCounts;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
-import dev.pagetwin.checker.linux.search.Visit.Plan;
 import dev.pagetwin.checker.linux.search.state.Alphabet;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
+import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ import java.util.Set;
  */
 final class FollowingCalls extends VisitSource {
     private final CorpusQueue queue;
-    private final Map<Integer, TryCounts<Move>> triedBuildersByPath = new HashMap<>();
+    private final Map<Integer, TryCounts<Move>> triedStateChangesByPath = new HashMap<>();
 
     FollowingCalls(VisitPlanner planner) {
         super(planner);
@@ -32,28 +32,29 @@ final class FollowingCalls extends VisitSource {
     }
 
     @Override
-    List<Plan> plans() {
+    List<TransitionPlan> plans() {
         Transition transition = queue.poll();
         return transition == null ? List.of() : List.of(callsInstead(transition), callsAfter(transition));
     }
 
-    private Plan callsInstead(Transition transition) {
+    private TransitionPlan callsInstead(Transition transition) {
         List<Move> moves = new ArrayList<>(similarMoves(transition));
         moves.addAll(planner.movesReachingPatch(transition.from(), FEW_CALLS));
-        return planner.plan(transition.from(), moves, Checks.DIRECTED);
+        return planner.plan(transition.from(), moves, TransitionChecks.DIRECTED);
     }
 
     /** Returns other moves with the same type of call. */
     private List<Move> similarMoves(Transition transition) {
         List<Move> offered =
                 planner.shuffleAndThinOut(planner.alphabet(transition.from()).all());
-        if (!transition.idle()) {
+        if (transition.hasCall()) {
             return offered.stream()
                     .filter(move -> move.type() == transition.move().type())
                     .limit(SEVERAL_CALLS)
                     .toList();
         }
-        // Any call of an idle transition's program may have reached the patch, so each type gets one move.
+        // The transition has no call of its own. Any call that built its state may have reached the patch, so each
+        // type of those calls gets one move.
         Set<CallType> typesLeft = new HashSet<>(
                 transition.program().calls().stream().map(Call::type).toList());
         List<Move> moves = new ArrayList<>();
@@ -69,15 +70,15 @@ final class FollowingCalls extends VisitSource {
      * Plans moves in the state after a transition: the same move again, moves that reach the patch, moves that change
      * the state of the pages, and then random ones.
      */
-    private Plan callsAfter(Transition transition) {
+    private TransitionPlan callsAfter(Transition transition) {
         State after = transition.after();
         Alphabet alphabet = planner.alphabet(after);
         TryCounts<Move> tries =
-                triedBuildersByPath.computeIfAbsent(transition.reach().path(), absent -> new TryCounts<>());
+                triedStateChangesByPath.computeIfAbsent(transition.reach().path(), absent -> new TryCounts<>());
         List<Move> moves = new ArrayList<>(List.of(transition.move()));
         moves.addAll(planner.movesReachingPatch(after, SEVERAL_CALLS));
         moves.addAll(tries.takeLeastTried(planner.shuffleAndThinOut(alphabet.builders()), SEVERAL_CALLS));
         moves.addAll(planner.shuffleAndThinOut(alphabet.all(), MANY_CALLS));
-        return planner.plan(after, moves, transition.ranPatch() ? Checks.READ_BACK : Checks.DIRECTED);
+        return planner.plan(after, moves, transition.ranPatch() ? TransitionChecks.READ_BACK : TransitionChecks.DIRECTED);
     }
 }

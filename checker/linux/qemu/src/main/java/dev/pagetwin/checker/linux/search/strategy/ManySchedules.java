@@ -26,11 +26,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class ManySchedules implements Source {
     private static final int SCHEDULES_PER_PARTNER = 4;
 
+    /**
+     * As a partner, this stands for the last call that built the state. That call is then interrupted, and the tested
+     * call runs while the state is only half built.
+     */
+    private static final Move LAST_CALL_OF_STATE = Move.IDLE;
+
     private final RacePlanner planner;
     private final CorpusQueue queue;
     private int jobs;
     /** An estimate of how many schedules the races so far have, for the report. */
-    private long possible;
+    private long possibleSchedules;
 
     ManySchedules(RacePlanner planner) {
         this.planner = planner;
@@ -45,9 +51,9 @@ final class ManySchedules implements Source {
         }
         Dice dice = planner.dice();
         List<Move> partners = new ArrayList<>(planner.partners(this, transition, transition.from()));
-        // The call also races against itself. Move.IDLE has a special meaning here; see Sample.
+        // The call also races against itself. 
         partners.add(transition.move());
-        partners.add(dice.oneIn(3) ? transition.move() : Move.IDLE);
+        partners.add(dice.oneIn(3) ? transition.move() : LAST_CALL_OF_STATE);
         jobs++;
         int cpus = SearchBudget.cpus(jobs, planner.corpus().kernels().features());
         // A job in a costly state ends before its last partner, so their order is random.
@@ -57,19 +63,15 @@ final class ManySchedules implements Source {
     @Override
     public void learn(Job job, JobResult result) {
         planner.learn(result);
-        possible += RacePlanner.possibleSchedules(result);
+        possibleSchedules += RacePlanner.possibleSchedules(result);
     }
 
     @Override
     public long possible() {
-        return possible;
+        return possibleSchedules;
     }
 
-    /**
-     * The job that runs a few schedules of {@code move} against each partner. The partner {@link Move#IDLE} stands for
-     * the last call that built the state. That call is then interrupted, and {@code move} runs while the state is only
-     * half built.
-     */
+    /** The job that runs a few schedules of {@code move} against each partner. */
     record Sample(State from, Move move, List<Move> partners, int cpus, long seed) implements Job {
         @Override
         public void run(Worker worker) {
@@ -96,11 +98,11 @@ final class ManySchedules implements Source {
          * that race.
          */
         private @Nullable Race drawRace(AddressSpace space, Move partner, Dice dice) {
-            List<Call> path = space.program().calls();
+            List<Call> stateCalls = space.program().calls();
             Call testedCall = RaceRunner.forThread(space.place(move), /* thread= */ 0);
-            Call previousCall = RaceRunner.forThread(path.get(path.size() - 1), /* thread= */ 1);
-            if (partner.equals(Move.IDLE)) {
-                AddressSpace earlier = space.replaying(space.program().setup(), path.subList(0, path.size() - 1));
+            Call previousCall = RaceRunner.forThread(stateCalls.get(stateCalls.size() - 1), /* thread= */ 1);
+            if (partner.equals(LAST_CALL_OF_STATE)) {
+                AddressSpace earlier = space.replaying(space.program().setup(), stateCalls.subList(0, stateCalls.size() - 1));
                 if (earlier != null) {
                     return Race.of(earlier, cpus, List.of(previousCall, testedCall));
                 }

@@ -12,7 +12,6 @@ import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.Dimension;
-import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.linux.search.state.StartState;
@@ -27,19 +26,18 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs races in many different states of memory, with only one random <em>schedule</em>, or timing, for each pair of
- * calls. A race bug is missed more often because the state is wrong than because the timing is. {@link ManySchedules}
- * is the counterpart that varies the timing.
+ * Runs races in many different states of memory, with only one random timing for each pair of calls. A race bug is
+ * missed more often because the state is wrong than because the timing is. {@link ManySchedules} is the counterpart
+ * that varies the timing.
  *
- * <p>The races are derived from the {@link Transition}s of the {@link Corpus}. Each transition is a call (a {@link
- * Move}) that the search has tested in one state. A state begins with a <em>start state</em>, a prepared mapping that
- * has one <em>value</em> in each <em>dimension</em>. Two dimensions are the folio size and the <em>backing</em>, such
- * as anonymous memory or a file. A transition's {@link Distance} says how near its call came to the patch; 0 is the
- * nearest.
+ * <p>The races are derived from the {@link Transition}s of the {@link Corpus}:
  *
- * <p>The transitions are grouped by type of call, backing, folio size and distance, and the groups take turns. In a
- * turn, this class picks a transition of the group, and changes one value of its start state. It then asks the {@link
- * RacePlanner} for <em>partners</em>, the calls to race against the transition's call.
+ * <ol>
+ *   <li>The transitions are grouped by type of call, backing, folio size and distance from the patch.
+ *   <li>The group that has had the fewest turns gives one of its transitions.
+ *   <li>One property of that transition's start state is changed, for example to {@code sharing=forked}.
+ *   <li>The {@link RacePlanner} chooses the <em>partners</em>, the calls to race against the transition's call.
+ * </ol>
  */
 final class ManyStates implements Source {
     private static final int STATES_PER_JOB = 3;
@@ -76,9 +74,9 @@ final class ManyStates implements Source {
     private final Corpus corpus;
     private final Dice dice;
     private final Map<GroupKey, Group> groups = new LinkedHashMap<>();
-    private final TryCounts<Value> triedValues = new TryCounts<>();
-    /** How many entries of the corpus {@link #readNewEntries} has seen. */
-    private int entriesRead;
+    private final TryCounts<Dimension.Value> triedValues = new TryCounts<>();
+    /** How many transitions of the corpus {@link #groupNewTransitions} has seen. */
+    private int transitionsSeen;
     /** An estimate of how many schedules the races so far have, for the report. */
     private long possible;
 
@@ -90,11 +88,11 @@ final class ManyStates implements Source {
 
     @Override
     public @Nullable Job next() {
-        readNewEntries();
+        groupNewTransitions();
         // As the search gets nearer to the patch, groups that are further away are no longer useful.
         Distance limit = corpus.maxUsefulDistance();
         List<Group> usefulGroups = groups.values().stream()
-                .filter(group -> group.distance.compareTo(limit) <= 0)
+                .filter(group -> group.distance.isWithin(limit))
                 .toList();
         if (usefulGroups.isEmpty()) {
             return null;
@@ -108,15 +106,15 @@ final class ManyStates implements Source {
         return new Batch(targets, cpus, dice.seed());
     }
 
-    /** Sorts the new entries of the corpus that are worth racing into their groups. */
-    private void readNewEntries() {
-        while (entriesRead < corpus.entries().size()) {
-            Corpus.Entry entry = corpus.entries().get(entriesRead++);
-            if (RacePlanner.mayRace(entry.transition())) {
-                GroupKey key = new GroupKey(CallOnFolio.of(entry.transition()), entry.distance());
-                groups.computeIfAbsent(key, absent -> new Group(entry.distance()))
+    /** Sorts the new transitions of the corpus that are worth racing into their groups. */
+    private void groupNewTransitions() {
+        while (transitionsSeen < corpus.entries().size()) {
+            Corpus.Entry novel = corpus.entries().get(transitionsSeen++);
+            if (RacePlanner.mayRace(novel.transition())) {
+                GroupKey key = new GroupKey(CallOnFolio.of(novel.transition()), novel.distance());
+                groups.computeIfAbsent(key, absent -> new Group(novel.distance()))
                         .transitions
-                        .add(entry.transition());
+                        .add(novel.transition());
             }
         }
     }
@@ -124,7 +122,7 @@ final class ManyStates implements Source {
     /** Gives a group a turn, and returns the state and the calls that it has chosen. */
     private Target takeTurn(Group group) {
         group.turns++;
-        // Take the simpler of two random transitions; size() measures how complex the state is. A simple state is
+        // Take the simpler of two random transitions. A simple state is
         // better, because one unusual value can hide a bug that another value would show.
         Transition first = dice.of(group.transitions);
         Transition second = dice.of(group.transitions);
@@ -141,14 +139,13 @@ final class ManyStates implements Source {
     private StartState changeOneDimension(Transition transition) {
         StartState start = transition.from().start();
         CallOnFolio call = CallOnFolio.of(transition);
-        List<Value> candidates = dice.shuffled(Dimension.VALUES);
+        List<Dimension.Value> candidates = dice.shuffled(Dimension.VALUES);
         candidates.removeAll(start.values());
         // The call should still run the same part of the patch in the new state. The corpus estimates the chance of
         // that for each value, and the value stays a candidate with that chance.
-        candidates.removeIf(value -> dice.below(100) >= 100 * corpus.chanceToKeepPath(transition, value));
+        candidates.removeIf(value -> !dice.withProbability(corpus.chanceToKeepPath(transition, value)));
         while (!candidates.isEmpty()) {
-            Value value = triedValues.takeLeastTried(candidates, 1).get(0);
-            // vary() returns a valid state like "start" that has these three values, or null if there is none.
+            Dimension.Value value = triedValues.takeLeastTried(candidates, 1).get(0);
             StartState varied = corpus.validStartStates().vary(start, List.of(call.backing(), call.folio(), value));
             if (varied != null) {
                 return varied;
@@ -193,7 +190,6 @@ final class ManyStates implements Source {
         private void raceIn(AddressSpace space, Target target, Worker worker, Dice dice) {
             long limit = worker.steps() + SearchBudget.STEPS_PER_JOB;
             RaceRunner runner = new RaceRunner(worker, target.state, dice);
-            // forThread() cuts a memory access to one instruction, and gives the two threads different addresses.
             Call testedCall = RaceRunner.forThread(space.place(target.move), /* thread= */ 0);
             for (Move partner : target.partners) {
                 if (worker.hasSpent(limit)) {

@@ -37,7 +37,7 @@ record PagingJob(List<Program> programs) implements Job {
             addIfRunnable(programs, withMoveInLockedVmas(before, move));
             // A further mlock() would repair the pages that an earlier call has left without their flag.
             if (PagingRules.hasLockedVma(after.memory())) {
-                addIfRunnable(programs, after.then(after.observation(false)));
+                addIfRunnable(programs, after.then(after.observation(/* withCounters= */ false)));
             }
         }
         return programs;
@@ -60,7 +60,7 @@ record PagingJob(List<Program> programs) implements Job {
         if (space == null || !PagingRules.mustReclaimAll(space.program(), space.memory())) {
             return null;
         }
-        List<Call> observation = space.observation(false);
+        List<Call> observation = space.observation(/* withCounters= */ false);
         Call reclaim = PagingRules.fullReclaim(space.memory())
                 .with(Arg.MM, observation.get(0).mm());
         List<Call> calls = new ArrayList<>(List.of(reclaim));
@@ -75,7 +75,7 @@ record PagingJob(List<Program> programs) implements Job {
     private static @Nullable AddressSpace withMoveInLockedVmas(AddressSpace before, Move move) {
         AddressSpace locked = before.then(before.onEachVma(Call.of(CallType.MLOCK)));
         AddressSpace after = locked == null ? null : locked.then(move);
-        return after == null ? null : after.then(after.observation(false));
+        return after == null ? null : after.then(after.observation(/* withCounters= */ false));
     }
 
     @Override
@@ -86,7 +86,7 @@ record PagingJob(List<Program> programs) implements Job {
             Subject base = worker.base();
             worker.count(Counter.CHECKED_FOR_PAGING, ours.abandoned() == null ? 1 : 0);
             if (base == null || failure == null || !failure.isRelativeToBase()) {
-                worker.report(List.of(), ours, null);
+                worker.report(/* earlier= */ List.of(), ours, /* theirs= */ null);
                 continue;
             }
             Outcome theirs = base.runner().run(ours.program());

@@ -3,11 +3,11 @@ package dev.pagetwin.checker.linux.search.strategy;
 import dev.pagetwin.checker.linux.search.CorpusQueue;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
-import dev.pagetwin.checker.linux.search.Visit.Plan;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
+import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -21,7 +21,7 @@ import java.util.Set;
  * which combine many unusual values, hardly ever are.
  */
 final class PlainFolios extends VisitSource {
-    private static final List<StartState> PLAIN_STATES = List.of(StartState.DEFAULT, StartState.parse("tags=none"));
+    private static final List<StartState> ORDINARY_STATES = List.of(StartState.DEFAULT, StartState.parse("tags=none"));
 
     private final CorpusQueue queue;
 
@@ -30,31 +30,29 @@ final class PlainFolios extends VisitSource {
         Set<CallOnFolio> queued = new HashSet<>();
         this.queue = CorpusQueue.once(
                 planner.corpus(),
-                transition -> transition.plain()
-                        && transition.judged()
-                        && !transition.idle()
+                transition -> transition.hasCallWithoutInjectedFailure() && transition.judged()
                         && queued.add(CallOnFolio.of(transition)));
     }
 
     @Override
-    List<Plan> plans() {
+    List<TransitionPlan> plans() {
         Transition transition = queue.poll();
         if (transition == null) {
             return List.of();
         }
         CallOnFolio call = CallOnFolio.of(transition);
-        List<Plan> plans = new ArrayList<>();
-        for (State state : plainStates(call)) {
+        List<TransitionPlan> plans = new ArrayList<>();
+        for (State state : ordinaryStates(call)) {
             List<Move> moves = planner.leastTriedMoves(state, move -> move.type() == call.type(), MANY_CALLS);
-            plans.add(planner.plan(state, moves, Checks.DIRECTED));
+            plans.add(planner.plan(state, moves, TransitionChecks.DIRECTED));
         }
         return plans;
     }
 
-    private Set<State> plainStates(CallOnFolio call) {
+    private Set<State> ordinaryStates(CallOnFolio call) {
         Set<State> states = new LinkedHashSet<>();
-        for (StartState plain : PLAIN_STATES) {
-            StartState start = corpus.validStartStates().vary(plain, List.of(call.backing(), call.folio()));
+        for (StartState ordinary : ORDINARY_STATES) {
+            StartState start = corpus.validStartStates().vary(ordinary, List.of(call.backing(), call.folio()));
             if (start != null) {
                 states.add(new State(start));
             }

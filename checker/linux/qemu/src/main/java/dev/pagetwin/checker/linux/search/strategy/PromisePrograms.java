@@ -88,7 +88,7 @@ final class PromisePrograms implements Source {
             // No other source makes the calls that the kernel must refuse, so their error paths get a leak check here.
             boolean hasCallToRefuse =
                     program.calls().stream().anyMatch(call -> call.type().refusal());
-            if (hasCallToRefuse && ranChangedCode(worker, outcome)) {
+            if (hasCallToRefuse && worker.kernels().patch().isRunBy(outcome.trace().code())) {
                 LeakCheck.test(worker, List.of(program));
             }
             worker.count(CounterGroup.PROMISE, promise.name(), outcome.judged());
@@ -96,13 +96,6 @@ final class PromisePrograms implements Source {
                     CounterGroup.BROKEN_PROMISE,
                     promise.name(),
                     worker.result().failures().size() - earlierFailures);
-        }
-
-        private static boolean ranChangedCode(Worker worker, Outcome outcome) {
-            return !outcome.trace()
-                    .code()
-                    .within(worker.kernels().patch().changed())
-                    .isEmpty();
         }
 
         /**

@@ -6,11 +6,8 @@ import dev.pagetwin.checker.linux.guest.calls.CallTable.Part;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Corpus.Distance;
-import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.JobResult.Schedule;
-import dev.pagetwin.checker.linux.search.LeakCheck;
-import dev.pagetwin.checker.linux.search.Reach;
 import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.TryCounts;
@@ -22,41 +19,22 @@ import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
 /**
- * Helps the {@link Source}s, the generators of tests, that run two calls concurrently. Such a <em>race</em> consists of
- * a call that the search has tested before (a {@link Transition}) and a <em>partner</em>. A {@link Move} is a call
- * whose pages are given as a {@link Part} of the folio under test. This class has two tasks:
+ * Chooses the calls to race against a call that the search has tested before. Such a call is a <em>partner</em>, and
+ * there is one for each {@link Role}. The sources of races share one planner, which also passes their results on to the
+ * {@link RaceLeakChecks}.
  *
- * <ul>
- *   <li>{@link #partners} chooses the calls to race against a given call, one for each {@link Role}.
- *   <li>{@link #learn} queues a leak check for each schedule that ran new code. Code that only a race reaches usually
- *       retries or backs out, which is where references get lost.
- * </ul>
- *
- * <p>A <em>leak check</em> repeats a program, and looks for kernel counters that keep growing. A <em>schedule</em> is
- * one race with one timing.
- *
- * <p>Three terms of {@link Reach} describe what a call or a schedule ran:
- * a <em>site</em> is one piece of changed code or one outcome of a changed branch, a <em>path</em> is a set of sites,
- * and a <em>context</em> is the set of instructions that ran in the changed functions.
+ * <p>A <em>schedule</em> is one race with one timing.
  */
 final class RacePlanner {
-    /**
-     * How many schedules get a leak check after new code has run. One is not enough, because a check sees a leak only
-     * if the race goes the same way in each repetition.
-     */
-    private static final int LEAK_CHECKS_FOR_NEW_CODE = 4;
-
     /** The first jobs run on one CPU, so that a bug that is easy to find shows before a second guest has to boot. */
     private static final int JOBS_ON_ONE_CPU = 5;
 
@@ -79,38 +57,22 @@ final class RacePlanner {
     }
 
     /**
-     * Identifies one counter of tried partners. Each source has its own counter for each role, and for each path of the
-     * tested call.
+     * Identifies one counter of tried partners. Each source has its own counter for each role, and for each path that
+     * the tested call takes through the patch.
      */
     private record Choice(Source source, Role role, int path) {}
 
-    /**
-     * A context, with the number of CPUs of the guest in which it occurred. The two guests can see different leaks,
-     * since the guest with two CPUs does not count kmalloc objects. So a context gets a leak check on each guest.
-     */
-    private record ContextOnGuest(int context, int cpus) {}
-
     private final Corpus corpus;
     private final Dice dice;
-    private final QueuedJobs leakChecks = new QueuedJobs("leak checks of races");
+    private final RaceLeakChecks leakChecks;
     /** How often each type of call has been chosen as a partner. */
     private final Map<Choice, TryCounts<CallType>> triedPartners = new HashMap<>();
-    /** The contexts that calls or schedules have had so far. */
-    private final Set<ContextOnGuest> knownContexts = new HashSet<>();
-    /** The sites that calls or schedules have run so far. */
-    private final Set<Integer> knownSites = new HashSet<>();
-    /** The instructions that calls or schedules have run so far. */
-    private final BitSet knownCode = new BitSet();
-    /** For each context in which new code has run, how many more of its schedules get an early leak check. */
-    private final Map<Integer, Integer> leakChecksLeftByContext = new HashMap<>();
-    /** How many entries of the corpus {@link #readNewEntries} has seen. */
-    private int entriesRead;
-
     private int finishedJobs;
 
     RacePlanner(Corpus corpus, Dice dice) {
         this.corpus = corpus;
         this.dice = dice;
+        this.leakChecks = new RaceLeakChecks(corpus);
     }
 
     Corpus corpus() {
@@ -123,7 +85,7 @@ final class RacePlanner {
 
     /** Returns the source of the leak checks that {@link #learn} has queued. */
     Source leakChecks() {
-        return leakChecks;
+        return leakChecks.source();
     }
 
     /** Whether the search has gone on long enough to boot the guest with two CPUs, and QEMU allows that. */
@@ -132,11 +94,11 @@ final class RacePlanner {
     }
 
     /**
-     * Whether a transition's call is worth racing. The transition must have a call of its own, unlike an idle
-     * transition. That call must not be expected to fail, have an injected failure, or be marked as rare.
+     * Whether a transition has a call that is worth racing. That call must not be expected to fail, have an injected
+     * failure, or be marked as rare.
      */
     static boolean mayRace(Transition transition) {
-        return !transition.idle() && !transition.call().has(Arg.ERROR) && mayRace(transition.move());
+        return transition.hasCall() && !transition.call().has(Arg.ERROR) && mayRace(transition.move());
     }
 
     private static boolean mayRace(Move move) {
@@ -169,17 +131,18 @@ final class RacePlanner {
      * Three in four of the slow moves are left out.
      */
     private List<Move> movesOnSamePages(Move tested, State state) {
-        // A partner acts on the same part of the folio as the tested move. If the tested move covers the WHOLE folio,
-        // or has explicitly GIVEN pages, the head page is used. A partner that is not a memory access may also act on
-        // the whole folio.
-        Part samePart = tested.part() == Part.WHOLE || tested.part() == Part.GIVEN ? Part.HEAD : tested.part();
+        boolean namesNoSinglePart = tested.part() == Part.WHOLE || tested.part() == Part.GIVEN;
+        Part samePart = namesNoSinglePart ? Part.HEAD : tested.part();
         List<Move> moves = new ArrayList<>();
         List<Move> possibleMoves =
                 Alphabet.of(corpus.kernels().features(), state).all();
         for (Move move : dice.shuffled(possibleMoves)) {
-            boolean overlaps = move.part() == samePart
-                    || (move.part() == Part.WHOLE && !move.type().access());
-            if (overlaps && mayRace(move) && (!move.has(CallRow.Flag.SLOW) || dice.oneIn(4))) {
+            boolean isSystemCallOnWholeFolio = move.part() == Part.WHOLE && !move.type().access();
+            boolean overlaps = move.part() == samePart || isSystemCallOnWholeFolio;
+            if (!overlaps || !mayRace(move)) {
+                continue;
+            }
+            if (!move.has(CallRow.Flag.SLOW) || dice.oneIn(4)) {
                 moves.add(move);
             }
         }
@@ -198,19 +161,10 @@ final class RacePlanner {
         };
     }
 
-    /** Takes the result of a job, and queues leak checks for those of its schedules that did something new. */
+    /** Takes the result of a job of races, and queues leak checks for those of its schedules that did something new. */
     void learn(JobResult result) {
         finishedJobs++;
-        readNewEntries();
-        knownCode.or(corpus.ranByCalls());
-        for (List<Schedule> schedules : groupByRace(result)) {
-            for (Schedule schedule : schedules) {
-                // addAll() and addTo() record the sites and the code, and return whether anything was new.
-                boolean newSite = knownSites.addAll(schedule.reach().sites());
-                boolean newCode = schedule.code().addTo(knownCode) || newSite;
-                queueLeakCheck(schedule, newCode);
-            }
-        }
+        leakChecks.queueChecksFor(groupByRace(result).stream().flatMap(List::stream).toList());
     }
 
     /**
@@ -234,38 +188,5 @@ final class RacePlanner {
                     .add(schedule);
         }
         return byRace.values();
-    }
-
-    /**
-     * Records the contexts and sites of the transitions that the corpus has gained since the last call. These ran
-     * without a race, so a schedule that only repeats them is not new.
-     */
-    private void readNewEntries() {
-        while (entriesRead < corpus.entries().size()) {
-            Transition transition = corpus.entries().get(entriesRead++).transition();
-            boolean hasNoInjectedFailure = transition.plain();
-            if (hasNoInjectedFailure) {
-                knownContexts.add(new ContextOnGuest(transition.reach().context(), /* cpus= */ 1));
-                knownSites.addAll(transition.reach().sites());
-            }
-        }
-    }
-
-    /**
-     * Queues a leak check of a schedule if it deserves one. A schedule with new code goes to the front of the queue,
-     * and so do the next few with the same context. A schedule that only has a new context goes to the back.
-     */
-    private void queueLeakCheck(Schedule schedule, boolean newCode) {
-        int context = schedule.reach().context();
-        boolean newContext =
-                knownContexts.add(new ContextOnGuest(context, schedule.race().cpus()));
-        int checksLeft = newCode ? LEAK_CHECKS_FOR_NEW_CODE : leakChecksLeftByContext.getOrDefault(context, 0);
-        Job check = new LeakCheck(List.of(schedule.race().program()), /* transitions= */ List.of());
-        if (checksLeft > 0) {
-            leakChecksLeftByContext.put(context, checksLeft - 1);
-            leakChecks.addFirst(check);
-        } else if (newContext) {
-            leakChecks.addLast(check);
-        }
     }
 }

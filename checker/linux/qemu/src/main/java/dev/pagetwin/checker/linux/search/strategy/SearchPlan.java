@@ -9,6 +9,8 @@ import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.strategy.random.RandomPrograms;
+import dev.pagetwin.checker.linux.search.strategy.slow.SlowPaths;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -46,23 +48,23 @@ public record SearchPlan(
      * @param changedFiles the files of the patch, relative to the tree
      */
     public List<Share> forCheck(Set<Strategy> chosen, Set<String> redundant, List<String> changedFiles) {
-        VisitPlanner visits = new VisitPlanner(corpus, dice.split());
+        VisitPlanner planner = new VisitPlanner(corpus, dice.split());
         RacePlanner races = new RacePlanner(corpus, dice.split());
         Source flushRaces = new FlushRaces(races);
         boolean chosenByUser = chosen.size() < Strategy.values().length;
 
         Source directed = new RoundRobin()
-                .add(3, new SeedTransitions(visits, seeds))
-                .add(4, new VariedStates(visits))
-                .add(2, new DistantStates(visits, starts))
-                .add(1, new FollowingCalls(visits))
-                .add(2, new BaseComparisons(visits))
-                .add(1, new PlainFolios(visits))
-                .add(1, TransitionLeakChecks.limited(visits));
+                .add(3, new SeedTransitions(planner, seeds))
+                .add(4, new VariedStates(planner))
+                .add(2, new DistantStates(planner, starts))
+                .add(1, new FollowingCalls(planner))
+                .add(2, new BaseComparisons(planner))
+                .add(1, new PlainFolios(planner))
+                .add(1, TransitionLeakChecks.limited(planner));
         // Without the directed strategy, this source still finds the transitions that other strategies start from.
         Source seedsOnly = new RoundRobin()
-                .add(1, new SeedTransitions(visits, seeds))
-                .addFallback(0, DistantStates.untilPatchRuns(visits, starts));
+                .add(1, new SeedTransitions(planner, seeds))
+                .addFallback(0, DistantStates.untilPatchRuns(planner, starts));
         // The tests of the ABI's promises to user space come first, so that no slow counterexample can use up their
         // budget.
         Source replay = new RoundRobin()
@@ -77,7 +79,7 @@ public record SearchPlan(
                 .add(2, races.leakChecks())
                 .add(1, flushRaces);
         boolean isDirected = chosen.contains(Strategy.DIRECTED);
-        Source chains = isDirected ? new DifferenceChains(visits) : new RoundRobin();
+        Source chains = isDirected ? new DifferenceChains(planner) : new RoundRobin();
         List<Share> shares = List.of(
                 new Share(Strategy.DIRECTED, 48, isDirected ? directed : seedsOnly),
                 new Share(Strategy.DIRECTED, 120, chains),
@@ -112,11 +114,11 @@ public record SearchPlan(
 
     /** The sources that build the index of a base, which needs only the code that each call runs. */
     public List<Share> forIndex() {
-        VisitPlanner visits = new VisitPlanner(corpus, dice.split());
+        VisitPlanner planner = new VisitPlanner(corpus, dice.split());
         Source directed = new RoundRobin()
-                .add(4, new DistantStates(visits, starts))
-                .add(1, new FollowingCalls(visits))
-                .add(1, new VariedStates(visits));
+                .add(4, new DistantStates(planner, starts))
+                .add(1, new FollowingCalls(planner))
+                .add(1, new VariedStates(planner));
         return List.of(
                 new Share(Strategy.DIRECTED, 48, directed),
                 new Share(Strategy.REPLAY, 12, new SavedPrograms(counterexamples, Set.of(), dice.split())),
@@ -126,10 +128,10 @@ public record SearchPlan(
 
     /** The sources of {@code explore}. With a patch, failures are injected into the calls that reach it. */
     public List<Share> forExplore(int depth) {
-        VisitPlanner visits = new VisitPlanner(corpus, dice.split());
+        VisitPlanner planner = new VisitPlanner(corpus, dice.split());
         Source everyCall = new RoundRobin()
-                .add(1, new EveryCall(visits, starts, depth))
-                .add(1, TransitionLeakChecks.unlimited(visits));
+                .add(1, new EveryCall(planner, starts, depth))
+                .add(1, TransitionLeakChecks.unlimited(planner));
         List<Share> shares = new ArrayList<>();
         shares.add(new Share(Strategy.DIRECTED, 48, everyCall));
         if (corpus.kernels().hasChangedCode()) {

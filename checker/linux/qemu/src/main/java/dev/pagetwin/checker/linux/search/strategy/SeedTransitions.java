@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
-import dev.pagetwin.checker.linux.search.Visit.Checks;
-import dev.pagetwin.checker.linux.search.Visit.Plan;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
+import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -24,11 +24,11 @@ final class SeedTransitions extends VisitSource {
     }
 
     @Override
-    List<Plan> plans() {
-        List<Plan> plans = new ArrayList<>();
+    List<TransitionPlan> plans() {
+        List<TransitionPlan> plans = new ArrayList<>();
         while (plans.size() < STATES_PER_JOB && !waiting.isEmpty()) {
             State seed = waiting.remove();
-            plans.add(planner.plan(seed.before(), List.of(seed.last()), Checks.DIRECTED));
+            plans.add(planner.plan(seed.before(), List.of(seed.last()), TransitionChecks.DIRECTED));
         }
         return plans;
     }

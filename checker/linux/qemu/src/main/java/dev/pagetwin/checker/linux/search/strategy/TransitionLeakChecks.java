@@ -13,18 +13,18 @@ final class TransitionLeakChecks implements Source {
     private static final int TRANSITIONS_PER_JOB = 12;
 
     /**
-     * A limited source spends one step of the budget for this many that the visits of the directed search have spent.
+     * A limited source spends one step of the budget for this many that the other jobs of the directed search have spent.
      */
-    private static final int VISIT_STEPS_PER_STEP = 5;
+    private static final int DIRECTED_STEPS_PER_LEAK_STEP = 5;
 
     private final VisitPlanner planner;
-    private final boolean limited;
+    private final boolean isLimited;
     private final CorpusQueue queue;
     private long spent;
 
-    private TransitionLeakChecks(VisitPlanner planner, boolean limited) {
+    private TransitionLeakChecks(VisitPlanner planner, boolean isLimited) {
         this.planner = planner;
-        this.limited = limited;
+        this.isLimited = isLimited;
         this.queue = CorpusQueue.once(planner.corpus(), transition -> transition.plain() && transition.judged());
     }
 
@@ -33,16 +33,16 @@ final class TransitionLeakChecks implements Source {
      * other jobs.
      */
     static Source limited(VisitPlanner planner) {
-        return new TransitionLeakChecks(planner, /* limited= */ true);
+        return new TransitionLeakChecks(planner, /* isLimited= */ true);
     }
 
     static Source unlimited(VisitPlanner planner) {
-        return new TransitionLeakChecks(planner, /* limited= */ false);
+        return new TransitionLeakChecks(planner, /* isLimited= */ false);
     }
 
     @Override
     public @Nullable Job next() {
-        if (limited && spent * VISIT_STEPS_PER_STEP > planner.spent()) {
+        if (isLimited && spent * DIRECTED_STEPS_PER_LEAK_STEP > planner.spent()) {
             return null;
         }
         // A batch uses one swap device: the first use of each looks like a leak, which is costly to refute.

@@ -3,17 +3,25 @@ package dev.pagetwin.checker.linux.search.strategy;
 import dev.pagetwin.checker.linux.search.CorpusQueue;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.TryCounts;
-import dev.pagetwin.checker.linux.search.Visit.Plan;
-import dev.pagetwin.checker.linux.search.state.Dimension.Value;
+import dev.pagetwin.checker.linux.search.state.Dimension;
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.StartState;
+import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
+import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
+import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The part of the directed search that makes small changes to start states. It repeats transitions of the corpus with
- * one dimension of their start state changed; see {@link VisitPlanner#variations}.
+ * one dimension of their start state changed.
  */
 final class VariedStates extends VisitSource {
     private static final int TRANSITIONS_PER_JOB = 2;
@@ -25,7 +33,10 @@ final class VariedStates extends VisitSource {
     private record CallOnPath(CallType type, int path) {}
 
     private final CorpusQueue queue;
-    private final Map<CallOnPath, TryCounts<Value>> triedValues = new HashMap<>();
+    private final Map<CallOnPath, TryCounts<Dimension.Value>> triedValues = new HashMap<>();
+
+    /** The combinations of a type of call, a backing and a folio size that have been planned. */
+    private final Set<CallOnFolio> triedFolios = new HashSet<>();
 
     VariedStates(VisitPlanner planner) {
         super(planner);
@@ -37,14 +48,74 @@ final class VariedStates extends VisitSource {
     }
 
     @Override
-    List<Plan> plans() {
-        List<Plan> plans = new ArrayList<>();
+    List<TransitionPlan> plans() {
+        List<TransitionPlan> plans = new ArrayList<>();
         for (Transition transition : queue.next(TRANSITIONS_PER_JOB)) {
             CallOnPath call =
                     new CallOnPath(transition.move().type(), transition.reach().path());
-            TryCounts<Value> tries = triedValues.computeIfAbsent(call, absent -> new TryCounts<>());
-            plans.addAll(planner.variations(transition, tries, STATES_PER_JOB / TRANSITIONS_PER_JOB));
+            TryCounts<Dimension.Value> tries = triedValues.computeIfAbsent(call, absent -> new TryCounts<>());
+            plans.addAll(variations(transition, tries, STATES_PER_JOB / TRANSITIONS_PER_JOB));
         }
         return plans;
+    }
+
+    /**
+     * Plans a transition's move in states near its own:
+     *
+     * <ul>
+     *   <li>a simpler state;
+     *   <li>a state with a backing or folio size that this type of call has not had yet;
+     *   <li>one state for each of the {@code count} values that {@code tries} has seen least.
+     * </ul>
+     */
+    private List<TransitionPlan> variations(Transition transition, TryCounts<Dimension.Value> tries, int count) {
+        StartState start = transition.from().start();
+        List<Dimension.Value> otherValues = dice.shuffled(Dimension.VALUES);
+        otherValues.removeAll(start.values());
+        List<Dimension.Value> chosen = new ArrayList<>();
+        // A search that only builds an index of the kernel's functions does not try further folios.
+        Dimension.Value newFolio = corpus.indexing() ? null : takeUntriedFolio(transition, otherValues);
+        if (newFolio != null) {
+            chosen.add(newFolio);
+        }
+        chosen.addAll(tries.takeLeastTried(otherValues, count));
+
+        List<TransitionPlan> plans = new ArrayList<>();
+        Move move = transition.move();
+        // The simpler state may lack the fork that created the move's process. So the move is also planned for process
+        // 0, which needs no fork.
+        plans.add(planner.plan(simplerState(transition), List.of(move.with(Arg.MM, 0), move), TransitionChecks.DIRECTED));
+        for (Dimension.Value value : chosen) {
+            StartState varied = corpus.validStartStates().vary(start, List.of(value));
+            if (varied != null) {
+                plans.add(planner.repeatIn(new State(varied, transition.from().moves()), transition));
+            }
+        }
+        return plans;
+    }
+
+    /**
+     * Returns the first value that leads to a new combination of call type, backing and folio size, and records that
+     * combination. Returns null if no value does.
+     */
+    private Dimension.@Nullable Value takeUntriedFolio(Transition transition, List<Dimension.Value> values) {
+        for (Dimension.Value value : values) {
+            StartState varied = transition.from().start().with(List.of(value));
+            if (triedFolios.add(CallOnFolio.of(transition, varied))) {
+                return value;
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Returns a transition's state with more default values, and without about a third of its earlier moves. Values and
+     * moves that are not needed to reach the patch cost time, and may mask a bug.
+     */
+    private State simplerState(Transition transition) {
+        State nearerDefault = planner.stateTowards(transition, StartState.DEFAULT);
+        return new State(
+                nearerDefault.start(),
+                nearerDefault.moves().stream().filter(move -> !dice.oneIn(3)).toList());
     }
 }

@@ -5,18 +5,18 @@ import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Source;
-import dev.pagetwin.checker.linux.search.Visit;
-import dev.pagetwin.checker.linux.search.Visit.Plan;
 import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.linux.search.tester.TransitionJob;
+import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The base class of the sources of the directed search. Their jobs are {@link Visit}s, which build a state, take a
- * snapshot, and make single calls from there. A subclass says which calls to make in which states.
+ * The base class of the sources of the directed search. Their jobs build a state, take a snapshot, and test single
+ * calls from there; see {@link TransitionJob}. A subclass says which calls to test in which states.
  */
 abstract class VisitSource implements Source {
-    /** How many states a job visits. */
+    /** How many states a job tests. */
     static final int STATES_PER_JOB = 6;
 
     /** How many calls to plan in a state. Entering a state costs as much as a few calls; many calls fill a job. */
@@ -33,24 +33,24 @@ abstract class VisitSource implements Source {
         this.dice = planner.dice();
     }
 
-    /** Plans the visits of the next job. Returns none if there is no work for now. */
-    abstract List<Plan> plans();
+    /** Plans the tests of the next job. Returns none if there is no work for now. */
+    abstract List<TransitionPlan> plans();
 
-    /** The steps that the visits of one job share. */
+    /** The steps that the plans of one job share. */
     long stepsPerJob() {
         return SearchBudget.STEPS_PER_JOB;
     }
 
     @Override
     public final @Nullable Job next() {
-        List<Plan> plans =
+        List<TransitionPlan> plans =
                 plans().stream().filter(plan -> !plan.moves().isEmpty()).toList();
-        for (Plan plan : plans) {
-            if (planner.markVisited(plan.state())) {
+        for (TransitionPlan plan : plans) {
+            if (planner.markPlanned(plan.state())) {
                 possible += planner.alphabet(plan.state()).all().size();
             }
         }
-        return plans.isEmpty() ? null : new Visit.Batch(plans, stepsPerJob());
+        return plans.isEmpty() ? null : new TransitionJob(plans, stepsPerJob());
     }
 
     @Override
@@ -58,7 +58,7 @@ abstract class VisitSource implements Source {
         planner.addSpent(result.steps());
     }
 
-    /** The number of calls in the states that this source was the first to visit. */
+    /** The number of calls in the states that this source was the first to test. */
     @Override
     public long possible() {
         return possible;

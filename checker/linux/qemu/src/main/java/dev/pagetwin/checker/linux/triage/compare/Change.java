@@ -9,7 +9,6 @@ import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.ProgramSlice;
 import dev.pagetwin.checker.linux.search.Subject;
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.search.Visit;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
@@ -53,7 +52,7 @@ public record Change(
             List<Transition> members) {
         Difference shown = findDifference(differences, observable).orElseThrow();
         Finding counterexample = counterexample(
-                Visit.comparisonProgram(example.space(kernel)),
+                example.space(kernel).comparisonProgram(),
                 example.program().calls().size(),
                 shown);
         return new Change(

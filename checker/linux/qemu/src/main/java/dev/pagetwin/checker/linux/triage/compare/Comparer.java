@@ -8,12 +8,14 @@ import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.search.Visit;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
+import dev.pagetwin.checker.linux.search.tester.TransitionJob;
+import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
 import java.util.List;
 
 /**
@@ -33,8 +35,8 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
         // Release the runners' guests, so that the worker can use them.
         patched.close();
         base.close();
-        Visit.Plan plan = new Visit.Plan(state, List.of(move), Visit.Checks.COMPARE);
-        JobResult result = worker.run(new Visit.Batch(List.of(plan), SearchBudget.STEPS_PER_JOB));
+        TransitionPlan plan = new TransitionPlan(state, List.of(move), TransitionChecks.COMPARE);
+        JobResult result = worker.run(new TransitionJob(List.of(plan), SearchBudget.STEPS_PER_JOB));
         failures.addAll(result.failures());
         return result;
     }
@@ -64,7 +66,7 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
 
     /** The differences of a transition that are no noise. */
     List<Difference> confirmedDifferences(Transition transition) {
-        Reruns reruns = new Reruns(this, transition, Visit.comparisonProgram(transition.space(features())));
+        Reruns reruns = new Reruns(this, transition, transition.space(features()).comparisonProgram());
         return transition.differences().stream().filter(reruns::confirms).toList();
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.Strategy;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,7 +23,7 @@ class SearchExtensionTest {
     void extendsASearchOnlyForAReason(
             String kernel, long steps, boolean unconfirmed, boolean linesLeft, String reason) {
         FakeSearch search = FakeSearch.of(kernel, "", CallType.COLD)
-                .make(Checks.DIRECTED, "default; madvise.cold")
+                .make(TransitionChecks.DIRECTED, "default; madvise.cold")
                 .check(steps, Strategy.RACES);
         SearchExtension extension = new SearchExtension();
         search.results.forEach(extension::add);

@@ -24,14 +24,15 @@ import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Kernels;
 import dev.pagetwin.checker.linux.search.Strategy;
-import dev.pagetwin.checker.linux.search.Visit;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.strategy.SavedPrograms;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
+import dev.pagetwin.checker.linux.search.tester.TransitionJob;
+import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexamples;
@@ -64,8 +65,8 @@ class EnginesTest {
     private static final long STEPS = 4000;
     private static final List<Object> EXPECTED = search(threads(1), STEPS).result();
     private static final List<Job> JOBS = Stream.of("default", "default; fork", "default; mlock")
-            .<Job>map(state -> new Visit.Batch(
-                    List.of(new Visit.Plan(State.parse(state), List.of(Move.IDLE), Checks.READ_BACK)), 1))
+            .<Job>map(state -> new TransitionJob(
+                    List.of(new TransitionPlan(State.parse(state), List.of(Move.IDLE), TransitionChecks.READ_BACK)), 1))
             .toList();
 
     @TempDir
@@ -158,7 +159,7 @@ class EnginesTest {
                 .on(engine)
                 .until(unused -> false)
                 .replaying(FakeSearch.input("one", "setup; mmap; store data=1; madvise.cold; read"))
-                .make(Checks.COMPARE, "default; madvise.cold", "default; mlock", "default; migrate")
+                .make(TransitionChecks.COMPARE, "default; madvise.cold", "default; mlock", "default; migrate")
                 .check(steps, Strategy.values());
     }
 
@@ -208,8 +209,8 @@ class EnginesTest {
         FakeSearch search = search(wire, STEPS);
         assertThat(search.result()).isEqualTo(EXPECTED);
         assertThat(wire.kinds)
-                .contains("Visit$Batch", "LeakCheck", "ManySchedules$Sample", "ManyStates$Batch")
-                .contains("FaultInjection$Sweep", "RandomPrograms$Batch", "SavedPrograms$Batch");
+                .contains("TransitionJob", "LeakCheck", "ManySchedules$Sample", "ManyStates$Batch")
+                .contains("FailureSweep", "RandomProgramJob", "SavedPrograms$Batch");
         assertThat(search.results)
                 .anyMatch(result -> !result.randomCalls().isEmpty())
                 .anyMatch(result -> !result.schedules().isEmpty())

@@ -8,10 +8,10 @@ import dev.pagetwin.checker.linux.search.Scheduler.Share;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
 import dev.pagetwin.checker.linux.triage.compare.Change;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -26,7 +26,7 @@ class DifferenceChainsTest {
     private static final String MARKS_DIRTY = "page-flag 4 on madvise.cold";
 
     private static FakeSearch differing(String patched, String base) {
-        return FakeSearch.of(patched, base, CallType.COLD).make(Checks.COMPARE, CHANGED);
+        return FakeSearch.of(patched, base, CallType.COLD).make(TransitionChecks.COMPARE, CHANGED);
     }
 
     private static FakeSearch follow(FakeSearch search, long steps) {
@@ -77,7 +77,7 @@ class DifferenceChainsTest {
     void aDifferenceThatOnlyThePluginSeesIsFollowed() {
         String frames = "frames 100 on setup";
         FakeSearch search = FakeSearch.of(frames + "; unsaved-tags on madvise.cold", frames, CallType.COLD)
-                .make(Checks.COMPARE, "default; madvise.pageout; madvise.cold");
+                .make(TransitionChecks.COMPARE, "default; madvise.pageout; madvise.cold");
         assertThat(search.comparison().changes()).isEmpty();
         assertThat(search.corpus.differingStates().causes())
                 .singleElement()

@@ -7,8 +7,8 @@ import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Strategy;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -24,7 +24,7 @@ class PagingChecksTest {
     private static final String FORGETS_MLOCK = "page-flag 3 on mlock";
 
     private static FakeSearch search(String patched, String base) {
-        FakeSearch search = FakeSearch.of(patched, base, CallType.LOAD).make(Checks.DIRECTED, "default; load");
+        FakeSearch search = FakeSearch.of(patched, base, CallType.LOAD).make(TransitionChecks.DIRECTED, "default; load");
         return search.run(Strategy.DIRECTED, new PagingChecks(search.corpus));
     }
 
@@ -68,7 +68,7 @@ class PagingChecksTest {
     void eachStateWhosePagesDifferIsHeldToTheRules() {
         String patched = "page-flag 4 on madvise.cold; unreclaimable on setup zswap=yes, madvise.cold";
         FakeSearch search = FakeSearch.of(patched, "", CallType.COLD)
-                .make(Checks.COMPARE, "default; madvise.cold", "zswap=on; madvise.cold", "default; load");
+                .make(TransitionChecks.COMPARE, "default; madvise.cold", "zswap=on; madvise.cold", "default; load");
         Source checks = new PagingChecksOfDifferences(search.corpus);
         assertThat(checks.leftOut().values()).containsExactly(2L);
 
@@ -81,7 +81,7 @@ class PagingChecksTest {
     @Test
     void aCheckHoldsMostDifferingStatesToTheRules() {
         FakeSearch search = FakeSearch.of("page-flag 4 on madvise.cold", "", CallType.COLD)
-                .make(Checks.COMPARE, "default; madvise.cold")
+                .make(TransitionChecks.COMPARE, "default; madvise.cold")
                 .check(3_000, Strategy.DIRECTED);
 
         assertThat(count(search, Counter.CHECKED_FOR_PAGING))

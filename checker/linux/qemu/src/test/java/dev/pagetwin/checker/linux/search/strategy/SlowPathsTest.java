@@ -7,7 +7,8 @@ import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Strategy;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
+import dev.pagetwin.checker.linux.search.strategy.slow.SlowPaths;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -18,7 +19,7 @@ class SlowPathsTest {
 
     /** Searches a patch to one file and one call, after other strategies have taken so many steps. */
     private static FakeSearch search(String bug, String file, CallType changed, long spent) {
-        FakeSearch search = FakeSearch.of(bug, "", changed).make(Checks.DIRECTED, "folio=hugetlb-contpte; mprotect");
+        FakeSearch search = FakeSearch.of(bug, "", changed).make(TransitionChecks.DIRECTED, "folio=hugetlb-contpte; mprotect");
         search.corpus.total().statistics().add(Counter.STEPS, spent);
         return search.run(Strategy.SLOW_PATHS, new SlowPaths(search.corpus, List.of(file), /* asked= */ false));
     }

@@ -10,12 +10,12 @@ import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.search.Visit;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
+import dev.pagetwin.checker.linux.search.tester.TransitionJob;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -67,7 +67,7 @@ class StrategiesTest {
         FakeSearch search =
                 search(bug).replaying(FakeSearch.input("one", "setup; mmap; store data=77; madvise.cold; read"));
         if (strategy == Strategy.RACES || strategy == Strategy.FAULT_INJECTION) {
-            assertThat(search.make(Checks.DIRECTED, CHANGED).bugs()).isEmpty();
+            assertThat(search.make(TransitionChecks.DIRECTED, CHANGED).bugs()).isEmpty();
         }
         assertThat(search.check(FakeSearch.AMPLE, strategy).blamed().program().toString())
                 .contains(needed);
@@ -77,7 +77,7 @@ class StrategiesTest {
     @CsvSource({"RACES, 'mlock race=1, madvise.cold'", "FAULT_INJECTION, madvise.cold fail-nth=3"})
     void aNewPathIsCheckedForLeaks(Strategy strategy, String trigger) {
         FakeSearch search = search("branch on " + trigger + "; leak pages on " + trigger)
-                .make(Checks.DIRECTED, CHANGED)
+                .make(TransitionChecks.DIRECTED, CHANGED)
                 .check(FakeSearch.AMPLE, strategy);
         assertThat(search.blamed().failure().title()).isEqualTo("leaked pages");
     }
@@ -86,7 +86,7 @@ class StrategiesTest {
     void lateAllocationsFailWhileChangedCodeHasNotRun() {
         FakeSearch search = FakeSearch.of(
                         "shift 60; warning made_up on madvise.cold fail-nth=3", "", CallType.COLD, CallType.COMPACT)
-                .make(Checks.DIRECTED, CHANGED)
+                .make(TransitionChecks.DIRECTED, CHANGED)
                 .check(FakeSearch.AMPLE, Strategy.FAULT_INJECTION);
         assertThat(search.blamed().program().toString()).contains("fail-nth=63");
     }
@@ -112,7 +112,7 @@ class StrategiesTest {
     void aConditionThatOnlyTheBaseHasTellsPathsApart() {
         for (String base : List.of("", "branch on fork, madvise.cold")) {
             FakeSearch search = FakeSearch.of("", base, CallType.COLD)
-                    .make(Checks.DIRECTED, CHANGED, "default; fork; madvise.cold");
+                    .make(TransitionChecks.DIRECTED, CHANGED, "default; fork; madvise.cold");
             assertThat(search.corpus.transitions().stream()
                             .map(transition -> transition.reach().path())
                             .distinct())
@@ -183,7 +183,7 @@ class StrategiesTest {
     @Test
     void thePagesBesideTheRangeOfACallAreReadBack() {
         assertThat(search("lost-data on madvise.cold, read va=12")
-                        .make(Checks.DIRECTED, "folio=contpte; madvise.cold inner")
+                        .make(TransitionChecks.DIRECTED, "folio=contpte; madvise.cold inner")
                         .bugs())
                 .anyMatch(Bug::isNew);
     }
@@ -191,15 +191,15 @@ class StrategiesTest {
     @Test
     void aFileIsReadBackAfterItsLastMappingHasGone() {
         FakeSearch search = search("warning made_up on munmap, mmap, read, madvise.pageout, read");
-        assertThat(search.make(Checks.READ_BACK, "backing=shared; munmap").bugs())
+        assertThat(search.make(TransitionChecks.READ_BACK, "backing=shared; munmap").bugs())
                 .anyMatch(Bug::isNew);
     }
 
     @Test
     void aCallThatReachesThePatchIsMadeOnEachPartOfAPlainFolio() {
-        FakeSearch search = search("").make(Checks.DIRECTED, "folio=mthp,sharing=forked,swap=brd; madvise.cold");
+        FakeSearch search = search("").make(TransitionChecks.DIRECTED, "folio=mthp,sharing=forked,swap=brd; madvise.cold");
         Source sweep = new PlainFolios(new VisitPlanner(search.corpus, new Dice(1)));
-        Visit.Batch batch = (Visit.Batch) sweep.next();
+        TransitionJob batch = (TransitionJob) sweep.next();
         assertThat(batch.plans())
                 .extracting(plan -> plan.state().toString())
                 .containsExactly("folio=mthp", "folio=mthp,tags=none");
@@ -212,7 +212,7 @@ class StrategiesTest {
     @Test
     void aCallThatRevokesAccessMeetsReclaimInItsFlush() {
         FakeSearch search = FakeSearch.of("warning made_up on madvise.free, reclaim resume-flush=2", "", CallType.FREE)
-                .make(Checks.DIRECTED, "default; madvise.free")
+                .make(TransitionChecks.DIRECTED, "default; madvise.free")
                 .check(FakeSearch.AMPLE, Strategy.RACES);
         assertThat(search.blamed().program().toString()).contains("resume-flush=2");
     }
@@ -220,7 +220,7 @@ class StrategiesTest {
     @Test
     void aCallAlwaysRacesWithOneThatNeedsNoMmapLock() {
         Source races =
-                new ManySchedules(new RacePlanner(search("").make(Checks.DIRECTED, CHANGED).corpus, new Dice(1)));
+                new ManySchedules(new RacePlanner(search("").make(TransitionChecks.DIRECTED, CHANGED).corpus, new Dice(1)));
         assertThat(Stream.generate(races::next).limit(10))
                 .allSatisfy(job -> assertThat(((ManySchedules.Sample) job).partners())
                         .extracting(Move::type)
@@ -229,16 +229,16 @@ class StrategiesTest {
 
     @Test
     void aSearchKnowsWhetherItStillFindsNewPaths() {
-        FakeSearch search = search("branch on fork, madvise.cold").make(Checks.DIRECTED, CHANGED);
-        search.make(Checks.DIRECTED, "tags=none; madvise.cold", "swap=brd; madvise.cold", "folio=mthp; madvise.cold");
+        FakeSearch search = search("branch on fork, madvise.cold").make(TransitionChecks.DIRECTED, CHANGED);
+        search.make(TransitionChecks.DIRECTED, "tags=none; madvise.cold", "swap=brd; madvise.cold", "folio=mthp; madvise.cold");
         assertThat(search.corpus.findsNewPaths()).isFalse();
-        search.make(Checks.DIRECTED, "default; fork; madvise.cold");
+        search.make(TransitionChecks.DIRECTED, "default; fork; madvise.cold");
         assertThat(search.corpus.findsNewPaths()).isTrue();
     }
 
     @Test
     void halfOfTheRaceBudgetGoesToManyStates() {
-        FakeSearch search = search("").make(Checks.DIRECTED, CHANGED).check(3_000, Strategy.RACES);
+        FakeSearch search = search("").make(TransitionChecks.DIRECTED, CHANGED).check(3_000, Strategy.RACES);
         State known = State.parse(CHANGED).before();
         long stepsElsewhere = search.results.stream()
                 .filter(result -> result.schedules().stream()
@@ -252,7 +252,7 @@ class StrategiesTest {
     @Test
     void aRaceIsFoundInAStateThatTheCorpusLacks() {
         FakeSearch search = search("warning made_up on setup zswap=yes, madvise.cold race=1")
-                .make(Checks.DIRECTED, CHANGED)
+                .make(TransitionChecks.DIRECTED, CHANGED)
                 .check(FakeSearch.AMPLE, Strategy.RACES);
         assertThat(search.blamed().program().toString()).contains("zswap=yes", "race=");
     }
@@ -261,7 +261,7 @@ class StrategiesTest {
     void eachBackingAndFolioSizeRacesEquallyOften() {
         FakeSearch search = search("")
                 .make(
-                        Checks.DIRECTED,
+                        TransitionChecks.DIRECTED,
                         CHANGED,
                         "swap=brd; madvise.cold",
                         "tags=none; madvise.cold",

@@ -10,8 +10,8 @@ import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.LeakCheck;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Transition.Result;
-import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.List;
 import java.util.stream.Stream;
@@ -26,7 +26,7 @@ class ComparisonTest {
         String[] states = Stream.of(paths).map(path -> "default; " + path).toArray(String[]::new);
         CallType[] changed =
                 Stream.of(states).map(state -> State.parse(state).last().type()).toArray(CallType[]::new);
-        return FakeSearch.of(patched, base, changed).make(Checks.COMPARE, states);
+        return FakeSearch.of(patched, base, changed).make(TransitionChecks.COMPARE, states);
     }
 
     private static Comparison compare(String patched, String... paths) {
@@ -90,7 +90,7 @@ class ComparisonTest {
     void theTimeOfKhugepagedsFirstScanIsNoChange(String calls, boolean byKhugepaged, int changes) {
         String trigger = " on fork" + (byKhugepaged ? " unless store, munmap, sleep, fork" : "");
         Comparison comparison = FakeSearch.of("count made_up" + trigger, "", CallType.FORK)
-                .make(Checks.COMPARE, "folio=pmd; " + calls)
+                .make(TransitionChecks.COMPARE, "folio=pmd; " + calls)
                 .comparison();
         assertThat(comparison.changes()).hasSize(changes);
     }
@@ -151,7 +151,7 @@ class ComparisonTest {
     @Test
     void aDifferenceThatTheSearchHadNoTimeToCompareIsComparedAtItsEnd() {
         FakeSearch search = FakeSearch.of("small-folios on fork", "large-folios on fork", CallType.FORK)
-                .make(Checks.DIRECTED, "folio=contpte; fork");
+                .make(TransitionChecks.DIRECTED, "folio=contpte; fork");
         assertThat(search.corpus.transitions()).noneMatch(Transition::hasDifferences);
         assertThat(search.comparison().changes()).hasSize(1);
     }
@@ -159,7 +159,7 @@ class ComparisonTest {
     @Test
     void aCrashOfTheBaseIsPrivateAlsoIfOnlyItsPathWasWanted() {
         FakeSearch search =
-                FakeSearch.of("", "warning made_up on mlock", CallType.MLOCK).make(Checks.DIRECTED, "default; mlock");
+                FakeSearch.of("", "warning made_up on mlock", CallType.MLOCK).make(TransitionChecks.DIRECTED, "default; mlock");
         assertThat(search.corpus.transitions()).extracting(Transition::result).containsExactly(Result.FAILED_PRIVATELY);
     }
 
@@ -167,7 +167,7 @@ class ComparisonTest {
     void aCounterThatDiffersEverywhereDoesNotHideAChangeOfPages() {
         FakeSearch search = FakeSearch.of(
                         "count made_up on mmap; small-folios on fork", "large-folios on fork", CallType.FORK)
-                .make(Checks.COMPARE, "default; mmap", "folio=contpte; fork; mmap");
+                .make(TransitionChecks.COMPARE, "default; mmap", "folio=contpte; fork; mmap");
         assertThat(search.comparison().changes())
                 .extracting(change -> change.difference().observable().category())
                 .containsExactly(Observable.Category.COUNTER, Observable.Category.PAGE_STATE);

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.search.strategy;
+package dev.pagetwin.checker.linux.search.strategy.random;
 
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallRow.Condition;
@@ -32,10 +32,10 @@ final class CallWeights {
         int keptInEight = dice.of(1, 2, 3, 5);
         int[] weights = new int[ROWS.size()];
         for (CallRow row : ROWS) {
-            int weight = row.has(CallRow.Flag.RARE) && !dice.oneIn(8)
-                    ? 0
-                    : row.weight().in(conditions);
-            boolean kept = row.has(CallRow.Flag.ALWAYS) || dice.below(8) < keptInEight + (weight >= FREQUENT ? 2 : 0);
+            boolean isRareAndSkipped = row.has(CallRow.Flag.RARE) && !dice.oneIn(8);
+            int weight = isRareAndSkipped ? 0 : row.weight().in(conditions);
+            int oddsInEight = weight >= FREQUENT ? keptInEight + 2 : keptInEight;
+            boolean kept = row.has(CallRow.Flag.ALWAYS) || dice.timesOutOf(oddsInEight, 8);
             weights[row.type().ordinal()] = kept ? weight * dice.of(1, 1, 2, 3) : 0;
         }
         String family = dice.of(FAMILIES);

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.search.strategy;
+package dev.pagetwin.checker.linux.search.strategy.random;
 
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallRow.Condition;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.search.strategy;
+package dev.pagetwin.checker.linux.search.strategy.random;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

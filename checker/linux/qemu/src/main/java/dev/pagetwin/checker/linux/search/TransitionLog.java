@@ -1,0 +1,78 @@
+package dev.pagetwin.checker.linux.search;
+
+import dev.pagetwin.checker.linux.search.Transition.Result;
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.State;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * Stores the transitions of a {@link Corpus} for the report, and hides those that could disclose a security bug. Such a
+ * bug gives the result {@link Result#FAILED_PRIVATELY}, and no report may name the calls that lead to it.
+ */
+final class TransitionLog {
+    /** Once this many transitions are kept, a further one is kept only if it fails or differs from the base. */
+    private static final int MAX_KEPT_TRANSITIONS = 300_000;
+
+    /** The key is the state before the call, extended by the call. */
+    private final Map<State, Transition> transitions = new LinkedHashMap<>();
+
+    /** The states after the transitions that have failed privately. */
+    private final Set<State> failedPrivately = new HashSet<>();
+
+    /**
+     * Stores a transition. If the same move was made in the same state before, the transition with the more significant
+     * result is kept. {@link Result} is ordered by significance, so a failure replaces a pass.
+     */
+    void add(Transition transition) {
+        if (transition.result() == Result.FAILED_PRIVATELY) {
+            failedPrivately.add(transition.after());
+        }
+        if (transitions.size() < MAX_KEPT_TRANSITIONS || transition.hasDifferences() || transition.failed()) {
+            transitions.merge(
+                    transition.from().then(transition.move()),
+                    transition,
+                    (earlier, later) -> later.result().compareTo(earlier.result()) > 0 ? later : earlier);
+        }
+    }
+
+    /** Whether a move has been made in a state. */
+    boolean contains(State from, Move move) {
+        return transitions.containsKey(from.then(move));
+    }
+
+    /**
+     * All kept transitions, shortest first. A transition that follows a private failure is marked as a private failure
+     * too.
+     */
+    List<Transition> transitions() {
+        return transitions.values().stream()
+                .map(transition ->
+                        isPrivate(transition.after()) ? transition.with(Result.FAILED_PRIVATELY) : transition)
+                .sorted(Comparator.comparingInt(
+                        transition -> transition.program().calls().size()))
+                .toList();
+    }
+
+    /**
+     * Counts the transitions that differ from the base, but must not be shown because they follow a private failure.
+     */
+    long countPrivateDifferences() {
+        return transitions.values().stream()
+                .filter(transition -> !transition.differences().isEmpty() && isPrivate(transition.after()))
+                .count();
+    }
+
+    /**
+     * Whether a state must not be named in a report, because one of the moves that lead to it has had a private
+     * failure.
+     */
+    boolean isPrivate(State state) {
+        return IntStream.rangeClosed(0, state.depth()).mapToObj(state::at).anyMatch(failedPrivately::contains);
+    }
+}

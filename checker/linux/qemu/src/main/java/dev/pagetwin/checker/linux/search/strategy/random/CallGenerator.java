@@ -1,0 +1,91 @@
+package dev.pagetwin.checker.linux.search.strategy.random;
+
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.search.state.AddressSpace;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Range;
+import java.util.Set;
+
+/**
+ * Draws one call of a random program, for the {@link ProgramGenerator}. The {@link RangeGenerator} draws its pages, and
+ * the {@link ArgumentGenerator} its other arguments. The specification may still leave the call undefined in this
+ * state.
+ *
+ * @param memory the specification's state before the call
+ * @param shape the random choices that hold for the whole program, such as how many mappings have MTE tags
+ */
+record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dice dice) {
+    /**
+     * The arguments that {@link #on} does not draw: the range, which is given, and arguments such as race timing that
+     * other strategies vary.
+     */
+    private static final Set<Arg> NOT_DRAWN = Set.of(
+            Arg.MM,
+            Arg.VA,
+            Arg.LEN,
+            Arg.SHRINK,
+            Arg.BEYOND,
+            Arg.WAIT,
+            Arg.FAIL_NTH,
+            Arg.ERROR,
+            Arg.VA_TAG,
+            Arg.TO_TAG,
+            Arg.RACE,
+            Arg.KILL,
+            Arg.DELAY,
+            Arg.RESUME,
+            Arg.RESUME_FLUSH);
+
+    /** Draws a call of a type, mostly in the process and on the pages of the previous call. */
+    Call near(CallType type, Range previous) {
+        Range range = ranges().drawNear(type, previous);
+        // A call that undoes another, such as munlock, covers a whole VMA more often than other calls do.
+        boolean undoesEarlierCall = CallTable.row(type).has(CallRow.Flag.UNDOES);
+        boolean isSystemCallOnRange = !type.access() && type.takes(Arg.LEN);
+        boolean usesWholeVma = isSystemCallOnRange && dice.oneIn(undoesEarlierCall ? 2 : 8);
+        return on(type, usesWholeVma ? wholeVma(defaultCallOn(type, range)) : range);
+    }
+
+    /** Draws a call of a type on exactly this range. */
+    Call on(CallType type, Range range) {
+        ArgumentGenerator arguments = new ArgumentGenerator(memory, shape, kernel, dice, ranges());
+        Call call = defaultCallOn(type, range);
+        for (Arg arg : type.args()) {
+            if (!NOT_DRAWN.contains(arg)) {
+                call = call.with(arg, arguments.draw(arg, call, range));
+            }
+        }
+        // Only shared and private mappings are of a file, and so have an offset.
+        if (type == CallType.MMAP && !call.is(Arg.MAP, "shared") && !call.is(Arg.MAP, "private")) {
+            call = call.with(Arg.OFF, 0);
+        }
+        // Neither device memory nor a file on a disk can have PROT_MTE.
+        boolean untaggableBacking =
+                call.has(Arg.DEVICE) || (call.has(Arg.MAP) && memory.setup().has(Arg.FILE));
+        // If the kernel lacks a feature that the call needs, that feature may be MTE.
+        if (untaggableBacking || kernel.lacks(memory.setup(), call) != null) {
+            return call.with(Arg.MTE, false);
+        }
+        return call;
+    }
+
+    /** Returns the pages of the whole VMA that contains the first page of a call. */
+    Range wholeVma(Call call) {
+        return ranges().wholeVma(call);
+    }
+
+    /** Returns a call on a range, with all other arguments at their defaults. */
+    static Call defaultCallOn(CallType type, Range range) {
+        return AddressSpace.on(Call.of(type), range);
+    }
+
+    private RangeGenerator ranges() {
+        return new RangeGenerator(memory, shape, dice);
+    }
+}

@@ -1,0 +1,156 @@
+package dev.pagetwin.checker.linux.search.strategy.random;
+
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Range;
+import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A random program while the {@link ProgramGenerator} builds it. The draft runs the specification alongside, and {@link
+ * #tryAdd} drops each call that is undefined at its place. So the generator can offer calls without checking them
+ * first.
+ */
+final class ProgramDraft {
+    private final ProgramShape shape;
+    private final Capabilities kernel;
+    private final Dice dice;
+    private final List<Call> calls = new ArrayList<>();
+
+    /** The specification's state after the calls so far. */
+    private Memory memory;
+
+    /** The pages of the last call. The next call tends to use the same pages. */
+    private Range lastRange = new Range(/* mm= */ 0, /* va= */ 0, /* len= */ 1);
+
+    /** The pages that the end of the program reads back. */
+    private final BitSet touched = new BitSet();
+
+    /** Whether a call since the last mmap, such as a fork, may have made pages shared. */
+    private boolean mayHaveSharedPages;
+
+    ProgramDraft(Call setup, ProgramShape shape, Capabilities kernel, Dice dice) {
+        this.kernel = kernel;
+        this.dice = dice;
+        this.shape = shape;
+        this.memory = Memory.initial(setup);
+    }
+
+    /** Takes over the calls of the program that is continued. */
+    void beginWith(Program start) {
+        for (Call call : start.calls()) {
+            Memory after = stateAfter(call);
+            if (after == null) {
+                throw new IllegalArgumentException("the start of a program has an undefined call: " + call);
+            }
+            append(call, after);
+        }
+    }
+
+    /** Appends a call if it is defined and supported, and leaves a process alive. Returns whether it did. */
+    boolean tryAdd(Call call) {
+        if (!isSupported(call)) {
+            return false;
+        }
+        Memory after = stateAfter(call);
+        if (after == null || IntStream.range(0, Memory.PROCESSES).noneMatch(after::alive)) {
+            return false;
+        }
+        if (call.type() == CallType.CHECKED_LOAD) {
+            // A checked load compares the pointer's MTE tag with the memory's tag. Without PROT_MTE it is only an
+            // ordinary load, so it is dropped.
+            if (!memory.unchecked() && !memory.vma(call.mm(), call.va()).has(Vma.Flag.MTE)) {
+                return false;
+            }
+            // Read the memory's tag with LDG first, unless the last call has just done so. If the kernel has lost the
+            // tag, the report then names the wrong tag, which is clearer than a failed tag check.
+            Call ldg = call.as(CallType.LDG);
+            if (calls.isEmpty() || !calls.get(calls.size() - 1).equals(ldg)) {
+                calls.add(ldg);
+            }
+        }
+        append(call, after);
+        return true;
+    }
+
+    /** Appends a call that is known to be defined, and updates the fields that describe the program so far. */
+    private void append(Call call, Memory after) {
+        memory = after;
+        calls.add(call);
+        if (CallTable.row(call.type()).has(CallRow.Flag.SHARES)) {
+            mayHaveSharedPages = true;
+        } else if (call.type() == CallType.MMAP) {
+            mayHaveSharedPages = false;
+        }
+        if (call.type().takes(Arg.VA)) {
+            // After a call that moves pages, the next call mostly follows them.
+            boolean followsMove = call.type().takes(Arg.TO) && !dice.oneIn(4);
+            lastRange = followsMove ? call.destination() : call.range();
+            touched.set(lastRange.va(), accessiblePart(lastRange).end());
+        }
+    }
+
+    /** Returns the specification's state after one more call, or null if the call is undefined here. */
+    private @Nullable Memory stateAfter(Call call) {
+        return new Step(call).predict(memory);
+    }
+
+    /** Whether the kernel has every feature that a call needs. */
+    boolean isSupported(Call call) {
+        return kernel.lacks(memory.setup(), call) == null;
+    }
+
+    /** Returns the first pages of a range, at most as many as one read or write of this program may cover. */
+    Range accessiblePart(Range range) {
+        return new Range(range.mm(), range.va(), Math.min(range.len(), shape.maxAccess()));
+    }
+
+    /** Returns the generator of calls for the current state. */
+    CallGenerator callGenerator() {
+        return new CallGenerator(memory, shape, kernel, dice);
+    }
+
+    Program program() {
+        return new Program(memory.setup(), calls);
+    }
+
+    int callCount() {
+        return calls.size();
+    }
+
+    boolean hasCallOfType(CallType type) {
+        return calls.stream().anyMatch(call -> call.type() == type);
+    }
+
+    Memory memory() {
+        return memory;
+    }
+
+    Range lastRange() {
+        return lastRange;
+    }
+
+    boolean hasTouched(int va) {
+        return touched.get(va);
+    }
+
+    void forgetTouchedPages() {
+        touched.clear();
+    }
+
+    boolean mayHaveSharedPages() {
+        return mayHaveSharedPages;
+    }
+}

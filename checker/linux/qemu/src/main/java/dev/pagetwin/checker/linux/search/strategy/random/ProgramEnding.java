@@ -1,0 +1,95 @@
+package dev.pagetwin.checker.linux.search.strategy.random;
+
+import static dev.pagetwin.checker.linux.search.strategy.random.CallGenerator.defaultCallOn;
+
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Range;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
+
+/**
+ * Adds the calls that end a random program to a {@link ProgramDraft}. They read back the pages that the program has
+ * used, which shows whether the kernel has lost data or tags.
+ */
+record ProgramEnding(ProgramDraft draft, ProgramShape shape, Dice dice) {
+    /**
+     * Ends the program, and returns it. Sometimes the last pages used are swapped out. Then each process reads back its
+     * pages, if the specification judges this program's reads. Last, each process checks the accounting of mlock or
+     * hugetlb, if the program has used them.
+     */
+    Program finish() {
+        if (draft.memory().unchecked()) {
+            // The specification does not judge the reads of this program, so nothing is read back.
+            draft.forgetTouchedPages();
+        } else if (dice.oneIn(shape.largeRange() ? 6 : 2)) {
+            swapOut(draft.lastRange());
+        }
+        boolean locksPages = draft.hasCallOfType(CallType.MLOCK);
+        // VMLCK compares the count of locked pages with the specification. For an unchecked program or hugetlb pages,
+        // MUNMAP_ALL is used instead, which unmaps everything.
+        CallType accountingCheck = draft.memory().unchecked() || draft.memory().hugetlb() ? CallType.MUNMAP_ALL : CallType.VMLCK;
+        for (int mm = 0; mm < Memory.PROCESSES; mm++) {
+            if (draft.memory().alive(mm)) {
+                readTouchedPages(mm);
+            }
+            if (locksPages || draft.memory().hugetlb()) {
+                draft.tryAdd(Call.of(accountingCheck).with(Arg.MM, mm));
+            }
+        }
+        return draft.program();
+    }
+
+    /**
+     * Adds calls that swap a range out. {@code MADV_PAGEOUT} sees only mapped pages, so the pages of a file are mapped
+     * first. {@code MADV_PAGEOUT} also skips shared pages, so a forced reclaim may follow it.
+     */
+    private void swapOut(Range range) {
+        // The process may have exited, and hugetlb pages cannot be swapped.
+        if (!draft.memory().alive(range.mm()) || draft.memory().hugetlb()) {
+            return;
+        }
+        if (draft.memory().vma(range.mm(), range.va()).fileBacked()) {
+            draft.tryAdd(defaultCallOn(CallType.POPULATE_READ, range));
+        }
+        draft.tryAdd(defaultCallOn(CallType.PAGEOUT, range));
+        if (draft.mayHaveSharedPages() && range.len() <= ProgramShape.MAX_ACCESS && dice.oneIn(2)) {
+            draft.tryAdd(defaultCallOn(CallType.RECLAIM, range));
+        }
+    }
+
+    /** Reads back each stretch of readable pages that the program has used. */
+    private void readTouchedPages(int mm) {
+        int first = 0;
+        while (first < draft.memory().pages()) {
+            int end = first;
+            while (end < draft.memory().pages() && isTouchedAndReadable(mm, end)) {
+                end++;
+            }
+            readBack(new Range(mm, first, end - first));
+            first = end + 1;
+        }
+    }
+
+    private boolean isTouchedAndReadable(int mm, int va) {
+        return draft.hasTouched(va) && draft.memory().vma(mm, va).permits(Vma.Flag.READ);
+    }
+
+    /**
+     * Reads pages back. If the program uses KVM guests, a guest first loads the MTE tags (LDG), since only a guest sees
+     * the tags of a VMA without {@code PROT_MTE}.
+     */
+    private void readBack(Range range) {
+        if (shape.guests()) {
+            draft.tryAdd(defaultCallOn(CallType.GUEST_LDG, range));
+        }
+        draft.tryAdd(defaultCallOn(CallType.READ, range));
+        if (draft.memory().setup().has(Arg.TRACKING)) {
+            // With TRACKING, userfaultfd also write-protects unpopulated pages. Ask pagemap which pages are protected.
+            draft.tryAdd(defaultCallOn(CallType.UFFD_PROTECTED, range));
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package dev.pagetwin.checker.linux.search.strategy.random;
+
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Regression;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.LeakCheck;
+import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.linux.search.state.AddressSpace;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.Race;
+import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.compat.Compatibility;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The job of {@link RandomPrograms}. It generates one program from each state, runs them all with a leak check, and
+ * compares each with the base, the kernel without the patch.
+ *
+ * @param from the states in which the programs begin
+ * @param favoured the types of call that the programs make more often
+ * @param cpus the guest's CPUs. The guest with two also poisons free pages, and charges kernel memory.
+ */
+record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, long seed) implements Job {
+    /** The state in which a program begins, and the number of calls that build it. */
+    private record Start(State state, int calls) {}
+
+    @Override
+    public void run(Worker worker) {
+        Capabilities kernel = worker.kernels().features();
+        Dice dice = new Dice(seed);
+        List<Start> starts = new ArrayList<>();
+        List<Program> programs = new ArrayList<>();
+        for (State state : from) {
+            // Get the calls that build the state. The result is null if the state is impossible on this kernel.
+            AddressSpace space = AddressSpace.of(kernel, state);
+            if (space != null) {
+                Program start = space.program();
+                // On two CPUs, SLOW_IO is switched off, so that I/O runs concurrently with the program. No
+                // transition tests that.
+                Call setup = cpus == 1
+                        ? start.setup()
+                        : Race.onCpus(start.setup(), cpus).with(Arg.SLOW_IO, false);
+                starts.add(new Start(state, start.calls().size()));
+                programs.add(ProgramGenerator.after(
+                        new Program(setup, start.calls()), RandomPrograms.CALLS_PER_PROGRAM, favoured, kernel, dice));
+            }
+        }
+        
+        List<Outcome> outcomes = LeakCheck.test(worker, programs);
+        for (int i = 0; i < outcomes.size() && !worker.shouldStop(); i++) {
+            Outcome outcome = outcomes.get(i);
+            worker.result().statistics().addRandomProgram(outcome);
+            if (outcome.failure() == null) {
+                recordCodeOfCalls(worker, starts.get(i), outcome);
+                compareWithBase(worker, outcome);
+            }
+        }
+    }
+
+    /**
+     * Adds each random call to the job's result, with the code that it ran. If there is a patch, only the code in
+     * changed functions is recorded.
+     */
+    private void recordCodeOfCalls(Worker worker, Start start, Outcome outcome) {
+        State state = start.state;
+        int lastCheckedCall = outcome.judged();
+        // Calls are numbered from 1.
+        for (int call = start.calls + 1; call <= lastCheckedCall; call++) {
+            Move onExactPages = Move.of(outcome.program().calls().get(call - 1), CallTable.Part.GIVEN);
+            state = state.then(onExactPages);
+            Code code = outcome.trace().code(call, call);
+            if (worker.kernels().hasChangedCode()) {
+                code = code.within(worker.kernels().patch().functions());
+            }
+            if (!code.isEmpty()) {
+                worker.result().randomCalls().add(new JobResult.RandomCall(state, code));
+            }
+        }
+    }
+
+    /**
+     * Looks for a regression: something that works only on the base. The comparison uses a guest with one CPU,
+     * since only there must two kernels agree; see {@link Compatibility#comparableCalls}.
+     */
+    private static void compareWithBase(Worker worker, Outcome outcome) {
+        Subject base = worker.base();
+        Call setup = outcome.program().setup().with(Arg.CPUS, 1).with(Arg.KMEM, false);
+        Program program = new Program(setup, outcome.program().calls());
+        if (base != null && Regression.possible(outcome, /* first= */ 1)) {
+            Outcome theirs = base.runner().run(program);
+            // The given outcome comes from a batch, where other programs ran first. If it shows a regression, the
+            // program runs again alone to confirm it.
+            boolean seemsToRegress = Regression.between(theirs, outcome) != null;
+            Outcome ours = seemsToRegress ? worker.tested().runner().run(program) : outcome;
+            worker.report(/* earlier= */ List.of(), ours, /* theirs= */ null);
+            worker.compare(ours, theirs);
+        }
+    }
+}

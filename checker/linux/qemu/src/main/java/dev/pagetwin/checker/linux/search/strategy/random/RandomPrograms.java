@@ -1,0 +1,148 @@
+package dev.pagetwin.checker.linux.search.strategy.random;
+
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.CorpusQueue;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Source;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.linux.search.state.Dimension;
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.StartState;
+import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
+import dev.pagetwin.checker.linux.search.tester.TransitionJob;
+import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.EnumSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Plans long random programs, with arbitrary ranges and values. A {@link RandomProgramJob} generates and runs them.
+ *
+ * <p>Half of the programs begin in a state that the {@link Corpus} has found interesting, and favour the type of call
+ * that was tested there. The others begin in a bare {@link StartState}.
+ *
+ * <p>If a call of a random program reaches new code, a later job tests that call on its own, as a {@link Transition}.
+ * This puts the call into the corpus, where the other strategies find it.
+ */
+public final class RandomPrograms implements Source {
+    private static final int PROGRAMS_PER_JOB = 4;
+    static final int CALLS_PER_PROGRAM = 30;
+
+    /** How many of the earlier calls {@link #asTransition} keeps in its second attempt. */
+    private static final int FEW_EARLIER_CALLS = 4;
+
+    private final Corpus corpus;
+    private final List<StartState> starts;
+    private final Dice dice;
+    /** The transitions of the corpus whose states the programs continue. */
+    private final CorpusQueue transitions;
+    /** The instructions that transitions or queued calls have run. Any other instruction is new. */
+    private final BitSet knownCode = new BitSet();
+
+    private final Set<CallType> typesThatRanPatch = EnumSet.noneOf(CallType.class);
+
+    /** The calls that wait to be repeated as transitions. Each is given as a state whose last move is the call. */
+    private final Deque<State> promisingCalls = new ArrayDeque<>();
+
+    /** How many batches have been planned. */
+    private int batches;
+
+    public RandomPrograms(Corpus corpus, List<StartState> starts, Dice dice) {
+        this.corpus = corpus;
+        this.starts = starts;
+        this.dice = dice;
+        // A transition is usable if it has no injected failure, and its state has fewer calls than a program.
+        this.transitions = CorpusQueue.repeating(
+                corpus,
+                transition -> transition.plain() && transition.from().depth() < CALLS_PER_PROGRAM);
+    }
+
+    @Override
+    public @Nullable Job next() {
+        if (!promisingCalls.isEmpty()) {
+            return asTransition(promisingCalls.remove());
+        }
+        List<State> from = new ArrayList<>();
+        Set<CallType> favoured = new TreeSet<>();
+        for (Transition transition : transitions.next(PROGRAMS_PER_JOB / 2)) {
+            // Begin either just before or just after the transition's call.
+            from.add(dice.oneIn(2) ? transition.from() : transition.after());
+            favoured.add(transition.move().type());
+        }
+        while (from.size() < PROGRAMS_PER_JOB) {
+            from.add(new State(dice.of(starts)));
+        }
+        // All programs get the same swap device. The first use of a device looks like a leak, and ruling that out is
+        // costly.
+        List<Dimension.Value> device = List.of(from.get(0).start().get("swap"));
+        from.replaceAll(state -> withValuesIfValid(state, device));
+        // Programs with zswap come last (false sorts before true). Once zswap has been on, the kernel reads no large
+        // folio from swap, which would weaken the later programs.
+        from.sort(Comparator.comparing(state -> state.start().is("zswap=on")));
+        batches++;
+        // SearchBudget.cpus() picks the CPUs by a job's number. Doubling the number gives every other batch two CPUs.
+        int cpus = corpus.indexing()
+                ? 1
+                : SearchBudget.cpus(2 * batches, corpus.kernels().features());
+        return new RandomProgramJob(from, List.copyOf(favoured), cpus, dice.seed());
+    }
+
+    /** Returns a state whose start state has these values, or the same state if no valid start state has them. */
+    private State withValuesIfValid(State state, List<Dimension.Value> values) {
+        StartState varied = corpus.validStartStates().vary(state.start(), values);
+        return new State(Objects.requireNonNullElse(varied, state.start()), state.moves());
+    }
+
+    /**
+     * Returns the job that repeats the last call of a state as a transition. Usually few of the earlier calls matter,
+     * so the call is tried three times: after only the previous call, after the last few calls, and after all earlier
+     * calls.
+     */
+    private static Job asTransition(State afterCall) {
+        List<Move> earlier = afterCall.before().moves();
+        Set<TransitionPlan> plans = new LinkedHashSet<>();
+        for (int kept : List.of(1, FEW_EARLIER_CALLS, earlier.size())) {
+            List<Move> lastMoves = earlier.subList(Math.max(0, earlier.size() - kept), earlier.size());
+            State state = new State(afterCall.start(), lastMoves);
+            plans.add(new TransitionPlan(state, List.of(afterCall.last()), TransitionChecks.DIRECTED));
+        }
+        return new TransitionJob(List.copyOf(plans), SearchBudget.STEPS_PER_JOB);
+    }
+
+    /**
+     * Queues the calls that have run new code, or were the first of their type to run the patch. The calls with the
+     * most new code come first.
+     */
+    @Override
+    public void learn(Job job, JobResult result) {
+        knownCode.or(corpus.ranByCalls());
+        List<JobResult.RandomCall> mostNewCodeFirst = result.randomCalls().stream()
+                .sorted(Comparator.comparingInt(call -> -call.code().missingIn(knownCode)))
+                .toList();
+        for (int i = 0; i < mostNewCodeFirst.size() && promisingCalls.size() < PROGRAMS_PER_JOB; i++) {
+            JobResult.RandomCall call = mostNewCodeFirst.get(i);
+            Move move = call.after().last();
+            boolean ranPatch =
+                    corpus.kernels().patch().isRunBy(call.code());
+            boolean newCode = call.code().addTo(knownCode);
+            boolean newCallInPatch = ranPatch && typesThatRanPatch.add(move.type());
+            if (newCode || newCallInPatch) {
+                promisingCalls.add(call.after());
+            }
+        }
+    }
+}

@@ -1,0 +1,156 @@
+package dev.pagetwin.checker.linux.search.strategy.random;
+
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Range;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
+
+/**
+ * Draws the pages that a random call acts on, for the {@link CallGenerator}. Addresses ({@code va}) are page numbers
+ * within the <em>test range</em>, which is the {@code memory.pages()} addresses that the program may use. The odds in
+ * the draws are tuned by experience; a value that is listed twice in {@code dice.of} is twice as likely.
+ *
+ * @param memory the specification's state before the call
+ * @param shape the random choices that hold for the whole program
+ */
+record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
+    /**
+     * Pages are drawn uniformly from a test range of at most this size. In a larger range, uniform draws would rarely
+     * give two calls the same page.
+     */
+    private static final int MAX_UNIFORM_PAGES = 128;
+
+    /** How often a destination is drawn at most, to find one that does not overlap the source. */
+    private static final int DESTINATION_ATTEMPTS = 6;
+
+    /** Draws the range of a call, mostly in the process and on the pages of the previous call. */
+    Range drawNear(CallType type, Range previous) {
+        int mm = drawProcess(previous);
+        int len = drawLength(type);
+        return new Range(mm, fitIntoTestRange(drawFirstPage(previous, len), len), len);
+    }
+
+    /** Draws a live process, usually the process of {@code previous}. */
+    private int drawProcess(Range previous) {
+        int mm = dice.oneIn(8) ? dice.below(Memory.PROCESSES) : previous.mm();
+        while (!memory.alive(mm)) {
+            mm = dice.below(Memory.PROCESSES);
+        }
+        return mm;
+    }
+
+    /** Draws a number of pages: one, a few, a large part of the test range, or a whole folio. */
+    private int drawLength(CallType type) {
+        if (!type.takes(Arg.LEN)) {
+            return 1;
+        }
+        int fewPages = 1 + dice.below(4);
+        int wholeHalfOrQuarter = Math.max(1, memory.pages() >> dice.below(3));
+        int len = dice.of(1, 1, fewPages, wholeHalfOrQuarter);
+        // The shape says how many of 8 calls cover a whole folio. A load or store does so a third as often.
+        int outOf = type.access() ? 3 * 8 : 8;
+        if (type == CallType.COLLAPSE || dice.timesOutOf(shape.wholeFoliosInEight(), outOf)) {
+            len = 1 << memory.setup().get(Arg.ORDER);
+        }
+        // These calls touch each of their pages, so the shape limits their length.
+        if (type.access() || type == CallType.UFFD_COPY) {
+            len = Math.min(len, shape.maxAccess());
+        }
+        return Math.min(len, memory.pages());
+    }
+
+    /** Draws the first page of a call on {@code len} pages, mostly within {@code previous}. */
+    private int drawFirstPage(Range previous, int len) {
+        boolean staysNearPrevious = dice.timesOutOf(6, 8);
+        if (!staysNearPrevious) {
+            return drawAnyPage();
+        }
+        if (len >= previous.len()) {
+            return previous.va();
+        }
+        return previous.va() + dice.below(Math.min(previous.len(), shape.maxAccess()));
+    }
+
+    /** Draws any page of a small test range. In a large range, draws one near the start, the middle or the end. */
+    private int drawAnyPage() {
+        int pages = memory.pages();
+        if (pages <= MAX_UNIFORM_PAGES) {
+            return dice.below(pages);
+        }
+        int startOrMiddle = dice.of(0, pages / 2);
+        // From 4 pages before to 7 pages after. A page before the start wraps around to the end.
+        int distance = dice.below(12) - 4;
+        return Math.floorMod(startOrMiddle + distance, pages);
+    }
+
+    /**
+     * Returns a first page at or below {@code va} from which {@code len} pages fit into the test range. If {@code len}
+     * is a power of two, the page is usually aligned to it.
+     */
+    private int fitIntoTestRange(int va, int len) {
+        boolean align = Integer.bitCount(len) == 1 && !dice.oneIn(6);
+        int first = align ? va - va % len : va;
+        int lastPossible = memory.pages() - len;
+        return Math.min(first, lastPossible);
+    }
+
+    /** Draws where to move a range: often right beside it, where VMAs merge. */
+    int drawDestination(CallType type, Range source) {
+        int to = source.va();
+        boolean inPlace = type == CallType.MREMAP && dice.oneIn(8);
+        if (inPlace) {
+            return to;
+        }
+        int justBelow = Math.max(0, source.va() - source.len());
+        for (int attempt = 0; attempt < DESTINATION_ATTEMPTS; attempt++) {
+            to = fitIntoTestRange(dice.of(drawAnyPage(), drawAnyPage(), source.end(), justBelow), source.len());
+            boolean overlapsSource = Math.abs(to - source.va()) < source.len();
+            if (!overlapsSource) {
+                break;
+            }
+        }
+        return to;
+    }
+
+    /**
+     * Draws the file offset of an mmap. Usually a range that maps a file keeps its offset, and any other range gets its
+     * page number as the offset.
+     */
+    int drawFileOffset(Vma vma, Range range) {
+        if (dice.oneIn(6)) {
+            return fitIntoTestRange(drawAnyPage(), range.len());
+        }
+        int offset = vma.fileBacked() ? vma.offset() : range.va();
+        return Math.min(offset, memory.pages() - range.len());
+    }
+
+    /** Returns the pages of the whole VMA that contains the first page of a call. */
+    Range wholeVma(Call call) {
+        int first = call.va();
+        int end = first + 1;
+        while (continuesVma(call.mm(), first)) {
+            first--;
+        }
+        while (continuesVma(call.mm(), end)) {
+            end++;
+        }
+        return new Range(call.mm(), first, end - first);
+    }
+
+    /**
+     * Whether a page is in the same VMA as the page below it: the attributes are equal, and any file offsets are
+     * consecutive.
+     */
+    private boolean continuesVma(int mm, int va) {
+        if (va <= 0 || va >= memory.pages()) {
+            return false;
+        }
+        // advanced(n) gives the attributes that the same VMA has n pages further on, without the flags of single PTEs.
+        Vma actual = memory.vma(mm, va).advanced(0);
+        Vma ifContinued = memory.vma(mm, va - 1).advanced(1);
+        return actual.equals(ifContinued);
+    }
+}

@@ -1,0 +1,69 @@
+package dev.pagetwin.checker.linux.search.strategy.slow;
+
+import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.guest.calls.Promise;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.CounterGroup;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.LeakCheck;
+import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import java.util.List;
+
+/** The job of {@link SlowPaths}: it runs whole programs on the larger guest that they ask for. */
+record SlowJob(SlowPath path, List<Program> programs, boolean checksLeaks) implements Job {
+    static final Call HIBERNATE = Call.of(CallType.HIBERNATE);
+
+
+    @Override
+    public void run(Worker worker) {
+        for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {
+            Program program = programs.get(i);
+            List<Outcome> outcomes = checksLeaks
+                    ? LeakCheck.test(worker, List.of(program))
+                    : List.of(runWithoutLeakCheck(worker, program));
+            outcomes.forEach(outcome -> compareAndCount(worker, outcome));
+        }
+    }
+
+    /**
+     * Checks a run for a regression against the unpatched kernel, and counts it. The report lists hibernation as a
+     * {@link Promise}, a guarantee to user space, so each resume counts as a test of that promise.
+     */
+    private void compareAndCount(Worker worker, Outcome ours) {
+        worker.compare(ours);
+        // The run has ended early for a reason that is no bug, such as a lack of memory. It is not counted.
+        if (ours.abandoned() != null) {
+            return;
+        }
+        boolean hibernates = ours.program().calls().contains(HIBERNATE);
+        boolean resumed = hibernates && hasResumed(ours);
+        worker.count(Counter.SLOW_PROGRAMS, 1);
+        worker.count(CounterGroup.PROMISE, Feature.HIBERNATION.text(), resumed ? 1 : 0);
+        if (hibernates) {
+            worker.count(
+                    CounterGroup.BROKEN_PROMISE,
+                    Feature.HIBERNATION.text(),
+                    ours.failures().size());
+        }
+    }
+
+    /** Whether a program's hibernate call has returned 0, and nothing has failed. */
+    private static boolean hasResumed(Outcome outcome) {
+        int callNumber = outcome.program().calls().indexOf(HIBERNATE) + 1;
+        Trace.Completion hibernation = outcome.trace().completion(callNumber);
+        return outcome.failure() == null
+                && hibernation != null
+                && hibernation.seen().result() == 0;
+    }
+
+    private static Outcome runWithoutLeakCheck(Worker worker, Program program) {
+        Outcome outcome = worker.runWhole(program);
+        worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
+        return outcome;
+    }
+}

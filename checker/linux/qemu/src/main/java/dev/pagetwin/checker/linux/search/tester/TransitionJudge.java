@@ -1,0 +1,237 @@
+package dev.pagetwin.checker.linux.search.tester;
+
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.linux.guest.observe.Behaviour;
+import dev.pagetwin.checker.linux.guest.observe.ComparablePages;
+import dev.pagetwin.checker.linux.guest.observe.PageState;
+import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Regression;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.Reach;
+import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.Transition.Result;
+import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.linux.search.state.AddressSpace;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import java.util.List;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Runs the checks that follow a tested call, and adds its {@link Transition} to the job's result. The {@link
+ * TransitionTester} has made the call, and chooses one of {@link #addMiss}, {@link #readBack} and {@link
+ * #compareKernels}.
+ *
+ * <p>The <em>base</em> is the kernel without the patch. An outcome named {@code ours} is from the kernel under test,
+ * and one named {@code theirs} is from the base.
+ */
+final class TransitionJudge {
+    /**
+     * A call that has run on the kernel under test, and has yet to be judged.
+     *
+     * @param after the address space after the call, as the specification predicts it
+     * @param code the kernel code that the call ran
+     */
+    record MadeCall(Transition transition, AddressSpace after, Outcome outcome, Code code) {}
+
+    /** Stands for the {@link AddressSpace#key} of the state after a call, where nothing needs that key. */
+    private static final String NO_KEY = "";
+
+    private final Worker worker;
+
+    /** The calls that build the state. The snapshot is taken after them. */
+    private final Program stateProgram;
+
+    /** The position of the tested call in its program, counted from 1. The call follows those of the state. */
+    private final int callNumber;
+
+    TransitionJudge(Worker worker, Program stateProgram, int callNumber) {
+        this.worker = worker;
+        this.stateProgram = stateProgram;
+        this.callNumber = callNumber;
+    }
+
+    /** Judges the program that should have built the state and has ended early, and records it as a transition. */
+    void addUnbuiltState(Transition withoutCall, Outcome ours) {
+        Subject base = worker.base();
+        Result result = judge(ours, base == null ? null : base.enter(stateProgram));
+        addToResult(withoutCall.with(result), Code.NONE, NO_KEY);
+    }
+
+    /**
+     * Adds the transition of a call that did not run the patch, without examining its effect. An earlier call of the
+     * program may still have run changed code and broken this call. So if that is possible, the base runs the program
+     * too, to look for a regression.
+     */
+    Outcome addMiss(MadeCall call) {
+        Outcome outcome = call.outcome;
+        boolean mayRegress = Regression.possible(outcome, callNumber) && worker.kernels().patch().isRunBy(outcome.trace().code());
+        Result result = judgeWithBaseIf(mayRegress, outcome);
+        addToResult(call.transition.with(result == Result.PASSED ? Result.MISSED_PATCH : result), call.code, NO_KEY);
+        return outcome;
+    }
+
+    /**
+     * Swaps the pages out after a call and reads them again, which shows lost data, dirty bits and tags.
+     *
+     * @param base the base if it is to make the call too, otherwise null. Its run shows which of the code that the
+     *     patch removes the call uses, and whether the pages differ between the kernels
+     * @param needsKey whether to compute the {@link JobResult.TestedTransition#key} of the state after the call
+     */
+    Outcome readBack(MadeCall call, @Nullable Subject base, boolean needsKey) {
+        Transition unjudged = call.transition;
+        boolean observesPages = unjudged.idle() || base != null || needsKey;
+        Program program = observesPages ? call.after.programWithPageReport() : call.after.program();
+        Outcome ours = call.outcome;
+        // The program of a transition without a call has included the read-back already.
+        if (unjudged.hasCall() && ours.paused()) {
+            ours = worker.tested().resume(stateProgram, program.then(call.after.readBack()));
+        }
+        // Some outcomes, such as an early end, are a bug only if the base does better.
+        boolean needsVerdictOfBase = Regression.possible(ours, unjudged.idle() ? 1 : callNumber);
+
+        List<PageState> pages = List.of();
+        Outcome theirs = null;
+        Reach reach = unjudged.reach();
+        if (observesPages) {
+            Behaviour ourView = behaviourOf(program, ours);
+            pages = ourView.pages();
+            if (base != null) {
+                theirs = base.run(stateProgram, program);
+                Behaviour baseView = behaviourOf(program, theirs);
+                if (unjudged.ranPatch()) {
+                    boolean differs = !ourView.differencesFrom(baseView).isEmpty();
+                    reach = withPathOnBase(reach, theirs.trace(), differs);
+                }
+                needsVerdictOfBase |= theirs.failure() != null;
+            }
+        }
+
+        Result result = judgeWithBaseIf(needsVerdictOfBase, ours);
+        Transition transition = unjudged.withObservations(result, reach, pages, /* foundDifferences= */ List.of());
+        addToResult(transition, call.code, needsKey ? call.after.key(pages) : NO_KEY);
+        if (theirs != null && result == Result.PASSED && theirs.paused()) {
+            addPageDifference(transition, call.after, ours, theirs);
+        }
+        return ours;
+    }
+
+    private Behaviour behaviourOf(Program program, Outcome outcome) {
+        return Behaviour.of(program, outcome.trace(), callNumber, /* startCounters= */ Map.of());
+    }
+
+    /** Makes a call on both kernels, and compares all that a process can observe after it. */
+    Outcome compareKernels(MadeCall call, Subject base) {
+        Transition unjudged = call.transition;
+        Program program = call.after.comparisonProgram();
+        Subject.Observed ours = worker.tested().observe(/* earlier= */ null, stateProgram, program);
+        Subject.Observed theirs = base.observe(/* earlier= */ null, stateProgram, program);
+        Transition transition = unjudged.with(judge(ours.outcome(), theirs.outcome()));
+        // A run that ends early has not read the later observables.
+        if (ours.outcome().completed() && theirs.outcome().completed()) {
+            List<Behaviour.Difference> differences = ours.behaviour().differencesFrom(theirs.behaviour());
+            Reach reach = unjudged.reach();
+            if (unjudged.ranPatch() && unjudged.hasCall()) {
+                reach = withPathOnBase(reach, theirs.outcome().trace(), /* differs= */ false);
+            }
+            transition = unjudged.withObservations(Result.COMPARED, reach, ours.behaviour().pages(), differences);
+            addPageDifference(transition, call.after, ours.outcome(), theirs.outcome());
+        }
+        addToResult(transition, call.code, call.after.key(ours.behaviour().pages()));
+        return ours.outcome();
+    }
+
+    /**
+     * Judges an outcome. First the base runs the same program, if {@code wantsBase} is set or the program has failed.
+     */
+    private Result judgeWithBaseIf(boolean wantsBase, Outcome ours) {
+        Subject base = wantsBase || ours.failure() != null ? worker.base() : null;
+        return judge(ours, base == null ? null : base.run(stateProgram, ours.program()));
+    }
+
+    /**
+     * Returns the result of a program, and adds the failures of both kernels to the job's result. Also reports any
+     * <em>regression</em>, which is a call that works only on the base. A regression does not make the result FAILED,
+     * since it is confirmed only later.
+     */
+    private Result judge(Outcome ours, @Nullable Outcome theirs) {
+        worker.report(/* earlier= */ List.of(), ours, theirs);
+        if (isSensitive(ours) || (theirs != null && isSensitive(theirs))) {
+            return Result.FAILED_PRIVATELY;
+        }
+        if (ours.failure() == null && theirs != null) {
+            worker.compare(ours, theirs);
+        }
+        if (ours.failure() != null) {
+            return Result.FAILED;
+        }
+        return ours.paused() ? Result.PASSED : Result.ABANDONED;
+    }
+
+    /** Whether an outcome has a failure that may be a security bug. */
+    private static boolean isSensitive(Outcome outcome) {
+        return outcome.failures().stream().anyMatch(Failure::sensitive);
+    }
+
+    /**
+     * Adds to a reach what the call ran of the base's code that the patch deletes or replaces.
+     *
+     * @param differs whether the call had another result or left other page states on the base
+     */
+    private Reach withPathOnBase(Reach reach, Trace baseTrace, boolean differs) {
+        
+        Code oldCodeRun =
+                baseTrace.code(callNumber, callNumber).within(worker.kernels().patch().old());
+        return reach.withBase(oldCodeRun, baseTrace.branches(callNumber, callNumber), differs);
+    }
+
+    /** Adds the state after a call to the job's result if its pages differ from those of the base. */
+    private void addPageDifference(Transition transition, AddressSpace after, Outcome ours, Outcome theirs) {
+        ComparablePages ourView = pageProperties(ours);
+        ComparablePages baseView = pageProperties(theirs);
+        List<String> differing = List.copyOf(ourView.differencesFrom(baseView));
+        if (differing.isEmpty() || !Transition.comparable(List.of(transition.move()))) {
+            return;
+        }
+        // The key identifies the pair of states: the state on our kernel, and the pages that a process sees on the
+        // base.
+        String keyOfBothStates =
+                Digest.of(after.key(transition.pages()), baseView.visible().toString());
+        worker.result()
+                .pageDifferences()
+                .add(new JobResult.PageDifference(
+                        transition.after(),
+                        differing,
+                        List.copyOf(baseView.ofAnyPage()),
+                        keyOfBothStates,
+                        transition.steps(),
+                        transition.ranPatch()));
+    }
+
+    /**
+     * Returns the properties of the pages after the call, such as their flags. Some properties are read from kernel
+     * structures by the QEMU plugin. These are left out unless the plugin can read the same structures in both kernels.
+     */
+    private ComparablePages pageProperties(Outcome outcome) {
+        ComparablePages properties = ComparablePages.of(outcome.program(), outcome.trace(), callNumber);
+        return worker.kernels().readAlike() ? properties : properties.visibleOnly();
+    }
+
+    /**
+     * Adds a transition to the job's result.
+     *
+     * @param code the kernel code that its call ran
+     * @param key the digest of the state after the call, or {@link #NO_KEY}
+     */
+    private void addToResult(Transition transition, Code code, String key) {
+        worker.result().transitions().add(new JobResult.TestedTransition(transition, code, key));
+        if (transition.plain()) {
+            worker.count(Counter.TRANSITIONS, 1);
+        }
+    }
+}

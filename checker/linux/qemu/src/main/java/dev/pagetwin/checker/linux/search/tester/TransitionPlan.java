@@ -1,0 +1,8 @@
+package dev.pagetwin.checker.linux.search.tester;
+
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.State;
+import java.util.List;
+
+/** The calls to test in one state. Each call is made on its own, from a snapshot of that state. */
+public record TransitionPlan(State state, List<Move> moves, TransitionChecks checks) {}

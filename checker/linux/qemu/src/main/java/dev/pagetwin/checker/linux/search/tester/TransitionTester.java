@@ -1,0 +1,162 @@
+package dev.pagetwin.checker.linux.search.tester;
+
+import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.search.Reach;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.Transition.Result;
+import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.linux.search.state.AddressSpace;
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.tester.TransitionJudge.MadeCall;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Tests single system calls in one state of memory. Jobs use it to make {@link Transition}s.
+ *
+ * <ol>
+ *   <li>{@link #enter} builds the state in the guest, and takes a snapshot.
+ *   <li>Each {@link #test} restores the snapshot, and makes one call on the kernel under test.
+ *   <li>The {@link TransitionJudge} then checks the effect of the call, and adds the transition to the job's result.
+ * </ol>
+ */
+public final class TransitionTester {
+    private final Worker worker;
+    private final State state;
+
+    /** The state as the specification predicts it, which gives each call its addresses. */
+    private final AddressSpace space;
+
+    /** The calls that build the state. The snapshot is taken after them. */
+    private final Program stateProgram;
+
+    /** The position of the tested call in its program, counted from 1. The call follows those of the state. */
+    private final int callNumber;
+
+    private final TransitionJudge judge;
+
+    /** Two moves may translate to the same call, which is then made only once. */
+    private final Set<Call> callsMade = new HashSet<>();
+
+    private TransitionTester(Worker worker, State state, AddressSpace space) {
+        this.worker = worker;
+        this.state = state;
+        this.space = space;
+        this.stateProgram = space.program();
+        this.callNumber = stateProgram.calls().size() + 1;
+        this.judge = new TransitionJudge(worker, stateProgram, callNumber);
+    }
+
+    /**
+     * Builds a state on the kernel under test. Returns null if the state is impossible on this kernel, or if one of the
+     * calls that build it fails or ends the program early. A failure is added to the job's result.
+     */
+    public static @Nullable TransitionTester enter(Worker worker, State state) {
+        AddressSpace space = AddressSpace.of(worker.kernels().features(), state);
+        if (space == null) {
+            return null;
+        }
+        TransitionTester tester = new TransitionTester(worker, state, space);
+        Outcome outcome = worker.tested().enter(tester.stateProgram);
+        if (outcome.paused()) {
+            return tester;
+        }
+        Program program = space.program(List.of(Move.IDLE.call()));
+        Transition withoutCall = tester.unjudgedTransition(Move.IDLE, program, Reach.NONE, /* steps= */ 0);
+        tester.judge.addUnbuiltState(withoutCall, outcome);
+        return null;
+    }
+
+    public AddressSpace space() {
+        return space;
+    }
+
+    /**
+     * Makes a call, checks it, and adds its transition to the job's result.
+     *
+     * @return the last outcome on the kernel under test. Null if the call is impossible in this state, if this tester
+     *     has made the same call before, or if the call ended before the failure that it was to suffer
+     */
+    public @Nullable Outcome test(Move move, TransitionChecks checks) {
+        MadeCall call = runCall(move);
+        if (call == null) {
+            return null;
+        }
+        Transition transition = call.transition();
+        boolean callMissedPatch = transition.hasCall() && !transition.ranPatch();
+        if (callMissedPatch && checks.appliesOnlyIfPatchRan()) {
+            return judge.addMiss(call);
+        }
+
+        // The base is the kernel without the patch.
+        boolean kernelsAreComparable = Transition.comparable(state.moves()) && transition.plain();
+        Subject base = kernelsAreComparable ? worker.base() : null;
+        if (base != null && checks.comparesKernels() && call.outcome().failure() == null) {
+            return judge.compareKernels(call, base);
+        }
+
+        // If the patch deletes or replaces code, two calls may run the same new code but different old code. So the
+        // base runs the call too, to tell such calls apart.
+        boolean patchRemovesCode = !worker.kernels().patch().old().isEmpty();
+        boolean needsPathOnBase = patchRemovesCode && transition.hasCall() && transition.ranPatch();
+        boolean runsOnBase = needsPathOnBase || checks == TransitionChecks.FOLLOW;
+        return judge.readBack(call, runsOnBase ? base : null, /* needsKey= */ checks.comparesKernels());
+    }
+
+    /** Makes a call on the kernel under test. Returns null in the cases that {@link #test} lists. */
+    private @Nullable MadeCall runCall(Move move) {
+        Call call = space.place(move);
+        boolean isRepeat = !callsMade.add(call);
+        if (isRepeat) {
+            return null;
+        }
+        AddressSpace after = space.then(List.of(call));
+        if (after == null) {
+            return null;
+        }
+
+        // If there is no call to test, the test consists of building the state and reading it back.
+        boolean hasNoCall = move.equals(Move.IDLE);
+        Program program = hasNoCall ? after.programWithPageReport().then(after.readBack()) : after.program();
+        Outcome outcome = worker.tested().run(stateProgram, program);
+        if (hasMissedInjectedFailure(call, outcome)) {
+            return null;
+        }
+
+        Trace trace = outcome.trace();
+        Code code = hasNoCall ? trace.code() : trace.code(callNumber, callNumber);
+        Reach reach = Reach.of(worker.kernels().patch(), code, trace.branches());
+        int steps = (int) (trace.instructions() / SearchBudget.STEP_INSTRUCTIONS);
+        return new MadeCall(unjudgedTransition(move, after.program(), reach, steps), after, outcome, code);
+    }
+
+    /** Whether a call was to fail at its n-th allocation or I/O, but has returned before it had that many. */
+    private boolean hasMissedInjectedFailure(Call call, Outcome outcome) {
+        Trace.Completion completion = outcome.trace().completion(callNumber);
+        boolean returnedWithoutInjection = completion != null && !completion.injected();
+        return call.has(Arg.FAIL_NTH) && outcome.failure() == null && returnedWithoutInjection;
+    }
+
+    /** Creates a transition without observations. Its result is a placeholder, which the judge replaces. */
+    private Transition unjudgedTransition(Move move, Program program, Reach reach, int steps) {
+        return new Transition(
+                state,
+                move,
+                program,
+                reach,
+                steps,
+                Result.MISSED_PATCH,
+                /* pages= */ List.of(),
+                /* differences= */ List.of());
+    }
+}
