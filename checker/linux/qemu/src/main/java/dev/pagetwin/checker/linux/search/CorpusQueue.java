@@ -100,7 +100,8 @@ public final class CorpusQueue {
     private boolean choosesByGroupNext;
 
     /**
-     * A queue that gives each wanted transition up to {@code maxTurns} turns. {@code wanted} is asked once for each transition.
+     * A queue that gives each wanted transition up to {@code maxTurns} turns. {@code wanted} is asked once for each
+     * transition.
      */
     public CorpusQueue(Corpus corpus, int maxTurns, Predicate<Transition> wanted) {
         this.corpus = corpus;
@@ -173,8 +174,8 @@ public final class CorpusQueue {
     }
 
     /**
-     * Gives a turn to the best candidate that satisfies {@code isAcceptable}. The candidates are all items, or one group.
-     * Returns null if no candidate satisfies it.
+     * Gives a turn to the best candidate that satisfies {@code isAcceptable}. The candidates are all items, or one
+     * group. Returns null if no candidate satisfies it.
      */
     private @Nullable Turn takeTurn(Predicate<Transition> isAcceptable) {
         queueNewTransitions();
@@ -222,7 +223,9 @@ public final class CorpusQueue {
         }
     }
 
-    /** Reads the transitions that the corpus has gained since the last call, and queues each transition that is wanted. */
+    /**
+     * Reads the transitions that the corpus has gained since the last call, and queues each transition that is wanted.
+     */
     private void queueNewTransitions() {
         while (transitionsSeen < corpus.entries().size()) {
             Corpus.Entry novel = corpus.entries().get(transitionsSeen++);
@@ -266,8 +269,8 @@ public final class CorpusQueue {
         penalty += item.complexity / COMPLEXITY_PER_CALL;
         penalty += SearchBudget.costPenalty(transition.steps());
         penalty += bitLength(turnsByCallType[transition.move().type().ordinal()]);
-        // An UNCHECKED program is less useful, since the specification does not judge its results. A transition of the best
-        // rank is spared this penalty.
+        // An UNCHECKED program is less useful, since the specification does not judge its results. A transition of the
+        // best rank is spared this penalty.
         boolean hasBestRank = item.novel.rank() == 0;
         if (!hasBestRank && transition.program().setup().has(Arg.UNCHECKED)) {
             penalty += PENALTY_IF_UNCHECKED;

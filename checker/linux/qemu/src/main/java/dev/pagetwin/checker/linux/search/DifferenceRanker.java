@@ -31,7 +31,9 @@ final class DifferenceRanker {
 
     private final Set<SeenDetail> seen = new HashSet<>();
 
-    /** Records all details of a differing state, and returns the best rank that a new one earns. Null if none is new. */
+    /**
+     * Records all details of a differing state, and returns the best rank that a new one earns. Null if none is new.
+     */
     @Nullable
     Rank recordAndRank(PageDifference state) {
         List<String> difference = state.differing();

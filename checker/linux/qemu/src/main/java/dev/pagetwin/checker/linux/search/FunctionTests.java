@@ -129,8 +129,8 @@ final class FunctionTests {
     }
 
     /**
-     * Returns the kept transitions, each as the state after its call. First comes the cheapest program of each path, beginning with the paths
-     * that ran new code. Then come the programs with new features, one from each path in turn.
+     * Returns the kept transitions, each as the state after its call. First comes the cheapest program of each path,
+     * beginning with the paths that ran new code. Then come the programs with new features, one from each path in turn.
      */
     List<State> programs() {
         List<FunctionPath> sorted = new ArrayList<>(paths.values());

@@ -57,7 +57,8 @@ public final class Subject {
     private long instructions;
 
     /**
-     * The prefix at which the guest has its snapshot, and whose work is counted already. Null if there is no such prefix.
+     * The prefix at which the guest has its snapshot, and whose work is counted already. Null if there is no such
+     * prefix.
      */
     private @Nullable Program enteredPrefix;
 

@@ -45,14 +45,17 @@ final class CoveringArray {
     /**
      * Prepares to build one array.
      *
-     * @param completeState returns the valid state nearest to the default that has the given values, or null if there is none
+     * @param completeState returns the valid state nearest to the default that has the given values, or null if there
+     *     is none
      */
     CoveringArray(Function<List<Value>, @Nullable StartState> completeState, Dice dice) {
         this.dice = dice;
         this.completeState = completeState;
     }
 
-    /** Returns the states, with the one nearest to the default first. Combinations that no valid state has are skipped. */
+    /**
+     * Returns the states, with the one nearest to the default first. Combinations that no valid state has are skipped.
+     */
     List<StartState> build() {
         // At first, every combination is uncovered.
         Dimension.VALUES.forEach(value -> ValueCombinations.forEachWith(value, Dimension.VALUES, uncovered::set));

@@ -78,8 +78,8 @@ final class EveryCall extends VisitSource {
     }
 
     /**
-     * Whether the state after a transition counts as reached: the move changes the state or is no call at all, it has not failed, and a
-     * further move fits within the depth.
+     * Whether the state after a transition counts as reached: the move changes the state or is no call at all, it has
+     * not failed, and a further move fits within the depth.
      */
     private boolean buildsState(Transition transition) {
         return !transition.failed()

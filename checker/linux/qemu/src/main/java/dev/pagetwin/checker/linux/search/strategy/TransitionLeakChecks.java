@@ -13,7 +13,8 @@ final class TransitionLeakChecks implements Source {
     private static final int TRANSITIONS_PER_JOB = 12;
 
     /**
-     * A limited source spends one step of the budget for this many that the other jobs of the directed search have spent.
+     * A limited source spends one step of the budget for this many that the other jobs of the directed search have
+     * spent.
      */
     private static final int DIRECTED_STEPS_PER_LEAK_STEP = 5;
 

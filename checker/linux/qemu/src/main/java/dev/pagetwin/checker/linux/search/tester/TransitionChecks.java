@@ -9,8 +9,8 @@ public enum TransitionChecks {
     /** The pages are swapped out and read back after any call, since an earlier one may have done the harm. */
     READ_BACK,
     /**
-     * As {@link #READ_BACK}, and the unpatched kernel makes the call too. This follows a known difference between the pages of
-     * the two kernels, to see whether it outlasts the call.
+     * As {@link #READ_BACK}, and the unpatched kernel makes the call too. This follows a known difference between the
+     * pages of the two kernels, to see whether it outlasts the call.
      */
     FOLLOW,
     /** If the call ran the patch, the kernels are compared as for {@link #COMPARE}. */

@@ -20,8 +20,8 @@ record CallPreparer(ProgramDraft draft, Dice dice) {
      * Adds a drawn call, or other calls that are more useful in its place.
      *
      * <p>If the call must fail in this state, it is sometimes added with the error that it must return. If its first
-     * page is unmapped, an mmap usually replaces it. If it is a load or store that the VMA forbids, it is often preceded by a
-     * call that allows the access.
+     * page is unmapped, an mmap usually replaces it. If it is a load or store that the VMA forbids, it is often
+     * preceded by a call that allows the access.
      */
     void addWithPreparation(Call call) {
         Call withExpectedError = Errors.expecting(draft.memory(), call);

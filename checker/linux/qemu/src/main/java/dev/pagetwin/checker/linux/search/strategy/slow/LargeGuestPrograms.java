@@ -40,8 +40,8 @@ record LargeGuestPrograms(Capabilities kernel, StartStates validStartStates) {
     }
 
     /**
-     * Returns a program for a larger guest. It builds a state, makes the calls in {@code furtherCalls}, and reads the pages
-     * back. Returns null if one of these calls is impossible.
+     * Returns a program for a larger guest. It builds a state, makes the calls in {@code furtherCalls}, and reads the
+     * pages back. Returns null if one of these calls is impossible.
      *
      * @param resize changes the program's setup call so that it asks for a larger guest
      */
