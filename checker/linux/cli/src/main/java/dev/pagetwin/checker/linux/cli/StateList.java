@@ -17,7 +17,7 @@ import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import dev.pagetwin.checker.linux.search.state.StartState;
-import dev.pagetwin.checker.linux.search.state.StartStates;
+import dev.pagetwin.checker.linux.search.state.ValidStartStates;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
@@ -76,7 +76,7 @@ final class StateList {
      */
     static Catalog observed(Runner runner, Progress progress) {
         Capabilities kernel = FeatureProbe.features(runner);
-        StartStates validStarts = new StartStates(kernel);
+        ValidStartStates validStarts = new ValidStartStates(kernel);
         List<StartState> starts = validStarts.covering(new Dice(/* seed= */ 1));
         List<Counts> countsByValueId =
                 Stream.generate(Counts::new).limit(Dimension.VALUES.size()).toList();
@@ -110,12 +110,12 @@ final class StateList {
 
     private static void countValues(StartState start, List<PageState> pages, List<Counts> countsByValueId) {
         for (Value value : start.values()) {
-            if (start.tests(value)) {
+            if (start.countsAsTestOf(value)) {
                 countsByValueId.get(value.id()).claimed++;
             }
         }
         for (Value value : start.confirmedBy(pages)) {
-            if (start.tests(value) && isVisibleInPageStates(value)) {
+            if (start.countsAsTestOf(value) && isVisibleInPageStates(value)) {
                 countsByValueId.get(value.id()).observed++;
             }
         }
@@ -125,7 +125,7 @@ final class StateList {
         return !value.shows().isEmpty();
     }
 
-    private static Catalog tabulate(List<Counts> countsByValueId, StartStates validStarts, String lastLine) {
+    private static Catalog tabulate(List<Counts> countsByValueId, ValidStartStates validStarts, String lastLine) {
         // A heading that starts with ">" aligns its column to the right.
         Table table = new Table("value", ">claimed", ">observed", "note");
         List<ObservedJson> json = new ArrayList<>();

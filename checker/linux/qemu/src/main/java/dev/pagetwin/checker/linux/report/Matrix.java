@@ -99,7 +99,7 @@ public final class Matrix {
             cells.add(mark(transition).ordinal());
             cells.add(textIndex(differences.getOrDefault(keyOf(transition), "")));
         }
-        List<String> stepsAfterStart = path.subList(path.size() - state.depth(), path.size());
+        List<String> stepsAfterStart = path.subList(path.size() - state.moveCount(), path.size());
         return new StateJson(
                 state.start().toString(),
                 String.join("\n", path),

@@ -95,7 +95,7 @@ public record SearchReport(
             int timingDependent = confirmedDifferences.noisyTransitions();
             noteLeftOut(
                     summary,
-                    corpus.privateDifferences(),
+                    corpus.privateDifferenceCount(),
                     "transitions that differ from the base after a failure that is kept private");
             noteLeftOut(
                     summary,
@@ -165,7 +165,7 @@ public record SearchReport(
                 Phrases.count(stateCount, "state")
                         + " from " + Phrases.count(usedStarts.size(), "start state")
                         + (isExhaustive() ? "; every call, to depth " + depth : "")
-                        + (hasRun(Strategy.RACES) ? "; raced in " + Phrases.count(corpus.racedStates(), "state") : ""));
+                        + (hasRun(Strategy.RACES) ? "; raced in " + Phrases.count(corpus.racedStateCount(), "state") : ""));
         // The start states are called covering, since together they contain every valid pair of values.
         noteLeftOut(
                 summary,
@@ -225,11 +225,11 @@ public record SearchReport(
     /** Says how far the search has followed the states that differ from the base. */
     private void describeChains(KernelSummary summary) {
         DifferingStates differingStates = corpus.differingStates();
-        if (differingStates.chains() > 0) {
+        if (differingStates.chainCount() > 0) {
             summary.line(
                     Topic.FOLLOWED,
                     Phrases.count(differingStates.followed(), "state") + " that seemed to differ from the base, by "
-                            + chains(differingStates.chains(), differingStates.longestChain()));
+                            + chains(differingStates.chainCount(), differingStates.longestChain()));
         }
     }
 
@@ -278,14 +278,14 @@ public record SearchReport(
             start.values().forEach(unreached::remove);
             // The transition has made no call beyond building its start state, and has observed the pages.
             boolean observesStartState =
-                    transition.after().depth() == 0 && !transition.pages().isEmpty();
+                    transition.after().moveCount() == 0 && !transition.pages().isEmpty();
             if (observesStartState) {
                 // Each value that this start state puts to the test is unconfirmed, unless the observed pages show the
                 // value here or in another transition. start.tests() skips a value that the pages cannot show in this
                 // start state.
-                start.values().stream().filter(start::tests).forEach(unconfirmed::add);
+                start.values().stream().filter(start::countsAsTestOf).forEach(unconfirmed::add);
                 start.confirmedBy(transition.pages()).stream()
-                        .filter(start::tests)
+                        .filter(start::countsAsTestOf)
                         .forEach(confirmed::add);
             }
         }
@@ -364,7 +364,7 @@ public record SearchReport(
                 change.transitions().stream().map(Transition::after).collect(Collectors.toSet());
         // The transitions that continue from one of these states, and whose effect the search has checked (judged).
         List<Transition> later = transitions.stream()
-                .filter(transition -> transition.judged() && callsSince(statesWithChange, transition.after()) > 0)
+                .filter(transition -> transition.wasEffectChecked() && callsSince(statesWithChange, transition.after()) > 0)
                 .toList();
         if (later.isEmpty()) {
             return "not followed by further calls";
@@ -385,9 +385,9 @@ public record SearchReport(
      * {@code at(n)} is the state after the first n calls.
      */
     private static int callsSince(Set<State> earlier, State state) {
-        for (int depth = 0; depth < state.depth(); depth++) {
-            if (earlier.contains(state.at(depth))) {
-                return state.depth() - depth;
+        for (int depth = 0; depth < state.moveCount(); depth++) {
+            if (earlier.contains(state.afterFirstMoves(depth))) {
+                return state.moveCount() - depth;
             }
         }
         return 0;

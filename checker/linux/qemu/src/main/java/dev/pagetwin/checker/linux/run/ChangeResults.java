@@ -57,7 +57,7 @@ public record ChangeResults(KernelRun run, Policy policy) {
                 .count();
         // "No behaviour change" may be claimed only if something was compared, and no difference had to be withheld
         // because it may show a security bug.
-        boolean isComparisonComplete = compared > 0 && corpus.privateDifferences() == 0;
+        boolean isComparisonComplete = compared > 0 && corpus.privateDifferenceCount() == 0;
         if (isComparisonComplete || !tests.isEmpty()) {
             run.summary().addComparison(tests, policy.failsOnChange);
         } else if (policy.failsOnChange) {

@@ -126,7 +126,7 @@ record CheckPlanner(
             return Set.of();
         }
         List<String> names = counterexamples.stream().map(KernelInput::name).toList();
-        return index.redundant(names, setup::isChangedByPatch);
+        return index.redundantCounterexamples(names, setup::isChangedByPatch);
     }
 
     /**
@@ -139,7 +139,7 @@ record CheckPlanner(
             calls.addAll(tree.firstTransitions());
         }
         if (index != null) {
-            calls.addAll(index.entering(setup::isChangedByPatch));
+            calls.addAll(index.programsEntering(setup::isChangedByPatch));
         }
         // Drop a call if the tested kernel cannot build its start state. The patch may have broken a feature.
         calls.removeIf(state -> !setup.validStarts().contains(state.start()));

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.StartState;
-import dev.pagetwin.checker.linux.search.state.StartStates;
+import dev.pagetwin.checker.linux.search.state.ValidStartStates;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,21 +21,21 @@ public record ExploreRequest(int depth, List<String> states) {
     public ExploreRequest {
         // Find mistakes before anything boots, by parsing the states for a kernel that lacks no feature.
         Capabilities complete = new Capabilities("", /* pageSize= */ 4096, Map.of(), /* countsSlabs= */ true);
-        parseStates(states, new StartStates(complete), "");
+        parseStates(states, new ValidStartStates(complete), "");
     }
 
     /** The user's start states, or by default a set that covers the valid ones. */
-    List<StartState> starts(StartStates valid, Dice dice) {
+    List<StartState> starts(ValidStartStates valid, Dice dice) {
         return states.isEmpty() ? valid.covering(dice) : parseStates(states, valid, " on this kernel");
     }
 
     /** Parses the values of {@code --state}. {@code where} is added to the message about an impossible state. */
-    private static List<StartState> parseStates(List<String> states, StartStates valid, String where) {
+    private static List<StartState> parseStates(List<String> states, ValidStartStates valid, String where) {
         List<StartState> starts = new ArrayList<>();
         for (String text : states) {
             StartState start;
             try {
-                start = valid.vary(StartState.DEFAULT, StartState.valuesIn(text));
+                start = valid.nearestWith(StartState.DEFAULT, StartState.valuesIn(text));
             } catch (IllegalArgumentException e) {
                 throw new BadInput("--state: " + e.getMessage());
             }

@@ -170,7 +170,7 @@ public final class KernelSearch {
         for (Strategy strategy : Strategy.values()) {
             if (!chosen.contains(strategy)) {
                 // The directed strategy runs even if it was not chosen, when a chosen strategy needs its transitions.
-                String remark = SearchPlan.runs(strategy, chosen) ? "; it only finds calls for the others" : "";
+                String remark = SearchPlan.isRunInCheck(strategy, chosen) ? "; it only finds calls for the others" : "";
                 run.summary().line(Topic.SKIPPED, strategy + ", because of --strategy" + remark);
                 run.summary().caveat("only some strategies ran");
             }
@@ -217,7 +217,7 @@ public final class KernelSearch {
             run.summary()
                     .line(
                             Topic.RESUMED,
-                            Phrases.count(journal.reused(), "step") + " were saved for these kernels and this seed");
+                            Phrases.count(journal.reusedSteps(), "step") + " were saved for these kernels and this seed");
         }
 
         run.summary().detail(Topic.SEARCHED, "seed " + seed);
@@ -232,7 +232,7 @@ public final class KernelSearch {
      * coverage of the lines that the patch deletes.
      */
     private void keepSamples(Corpus corpus) {
-        for (Corpus.Entry entry : corpus.entries()) {
+        for (Corpus.NovelTransition entry : corpus.novelTransitions()) {
             if (entry.transition().ranPatch() && entry.rank() <= MAX_SAMPLE_RANK) {
                 run.samplePrograms().add(entry.transition().program());
             }
@@ -243,9 +243,9 @@ public final class KernelSearch {
      * The transitions that ran changed code, with the most valuable first. Each is given as the state after its call.
      */
     private static List<State> transitionsThatRanPatch(Corpus corpus) {
-        return corpus.entries().stream()
-                .sorted(Comparator.comparingInt(Corpus.Entry::rank))
-                .map(Corpus.Entry::transition)
+        return corpus.novelTransitions().stream()
+                .sorted(Comparator.comparingInt(Corpus.NovelTransition::rank))
+                .map(Corpus.NovelTransition::transition)
                 .filter(Transition::ranPatch)
                 .map(transition -> transition.from().then(transition.move()))
                 .distinct()

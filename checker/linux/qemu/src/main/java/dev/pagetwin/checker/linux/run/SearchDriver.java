@@ -114,7 +114,7 @@ final class SearchDriver implements Scheduler.Listener {
 
     private void startNewSearch(Engine engine) {
         extension = new SearchExtension();
-        clock = new SearchClock(engine instanceof Journal journal ? journal::reused : () -> 0);
+        clock = new SearchClock(engine instanceof Journal journal ? journal::reusedSteps : () -> 0);
     }
 
     /** Judges the failures of a job, and returns the steps to charge to the search's budget for that. */

@@ -13,7 +13,7 @@ import dev.pagetwin.checker.linux.search.campaign.Campaign;
 import dev.pagetwin.checker.linux.search.campaign.Journal;
 import dev.pagetwin.checker.linux.search.campaign.Store;
 import dev.pagetwin.checker.linux.search.state.StartState;
-import dev.pagetwin.checker.linux.search.state.StartStates;
+import dev.pagetwin.checker.linux.search.state.ValidStartStates;
 import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
 import java.nio.file.Path;
 import java.util.BitSet;
@@ -35,7 +35,7 @@ record SearchSetup(
         KernelRun run,
         Campaign campaign,
         Kernels kernels,
-        StartStates validStarts,
+        ValidStartStates validStarts,
         Set<String> changedFunctions,
         @Nullable Store resumeStore) {
     /**
@@ -61,7 +61,7 @@ record SearchSetup(
         Campaign campaign = new Campaign(target.vm(), baseVm, run.features(), patch);
         Kernels kernels = new Kernels(
                 run.features(), patch, run.runner().image(), baseRunner == null ? null : baseRunner.image());
-        StartStates validStarts = new StartStates(run.features());
+        ValidStartStates validStarts = new ValidStartStates(run.features());
 
         Path resume = target.search().resume();
         // The results may show security bugs, so they go to a subdirectory that only the user can read.

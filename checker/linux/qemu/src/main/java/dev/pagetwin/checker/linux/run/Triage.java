@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.Redaction;
 import dev.pagetwin.checker.linux.search.JobResult;
-import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.MeteredKernel;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Bugs;
 import java.util.HashMap;
@@ -77,7 +77,7 @@ final class Triage {
         run.judge().reportProgressTo(activity -> {});
         // Hand the judge's guests back to the threads of the search.
         run.releaseVms();
-        return Subject.steps(run.cost() - costBefore);
+        return MeteredKernel.steps(run.cost() - costBefore);
     }
 
     /** Names a failure at once, since confirming and shrinking it can take long. */

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.search;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.Move;
-import dev.pagetwin.checker.linux.search.state.StartStates;
+import dev.pagetwin.checker.linux.search.state.ValidStartStates;
 import dev.pagetwin.checker.linux.search.state.State;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -24,12 +24,12 @@ import java.util.Set;
  *   <li>{@link PatchProgress} notes how near its call came to the patch.
  *   <li>{@link PathOdds} learns which start states lead the call to the patch.
  *   <li>The {@link NoveltyTracker} tells whether it did something new, such as running new kernel code. If so, it joins
- *       the {@link #entries}, from which the sources derive new tests.
+ *       the {@link #novelTransitions}, from which the sources derive new tests.
  * </ol>
  */
 public final class Corpus {
     /**
-     * Worsens the {@link Entry#rank} of a transition that has no call of its own. Such a transition is credited with
+     * Worsens the {@link NovelTransition#rank} of a transition that has no call of its own. Such a transition is credited with
      * the code of all calls that build its state and read it back, so it finds a new path too easily.
      */
     private static final int RANK_PENALTY_WITHOUT_CALL = 2;
@@ -37,11 +37,11 @@ public final class Corpus {
     /** How near a transition has come to the patch. The nearest comes first. */
     public enum Distance {
         /** The call ran a changed instruction, or behaves otherwise without the patch, or there is no patch. */
-        HIT,
+        AT_PATCH,
         /** The call entered a changed function. */
-        NEAR,
+        IN_CHANGED_FUNCTION,
         /** The call entered no changed function. */
-        FAR;
+        ELSEWHERE;
 
         /** Whether this distance is at least as near to the patch as {@code limit}. */
         public boolean isWithin(Distance limit) {
@@ -54,17 +54,17 @@ public final class Corpus {
      *
      * @param rank how valuable the transition is, with 0 as the best: the ordinal of its best {@link Novelty}
      */
-    public record Entry(Transition transition, Distance distance, int rank) {}
+    public record NovelTransition(Transition transition, Distance distance, int rank) {}
 
     private final Kernels kernels;
-    private final boolean indexing;
-    private final StartStates validStartStates;
+    private final boolean buildsIndex;
+    private final ValidStartStates validStartStates;
 
     private final TransitionLog log = new TransitionLog();
     private final PatchProgress progress;
     private final PathOdds pathOdds = new PathOdds();
     private final NoveltyTracker noveltyTracker;
-    private final List<Entry> entries = new ArrayList<>();
+    private final List<NovelTransition> novelTransitions = new ArrayList<>();
 
     private final JobResult total = JobResult.empty();
     private final Set<State> statesWithPassedRace = new HashSet<>();
@@ -78,8 +78,8 @@ public final class Corpus {
      */
     public Corpus(Kernels kernels, boolean buildsIndex) {
         this.kernels = kernels;
-        this.indexing = buildsIndex;
-        this.validStartStates = new StartStates(kernels.features());
+        this.buildsIndex = buildsIndex;
+        this.validStartStates = new ValidStartStates(kernels.features());
         this.progress = new PatchProgress(kernels);
         this.noveltyTracker = new NoveltyTracker(kernels.patch(), differingStates);
     }
@@ -91,7 +91,7 @@ public final class Corpus {
         total.statistics().add(result.statistics());
         total.replayed().addAll(result.replayed());
         result.schedules().forEach(passedRace -> statesWithPassedRace.add(passedRace.from()));
-        differingStates.count(result);
+        differingStates.countFollowingCalls(result);
         for (JobResult.PageDifference difference : result.pageDifferences()) {
             differingStates.add(difference);
             changesBehaviour |= difference.ranPatch();
@@ -109,14 +109,14 @@ public final class Corpus {
         Distance distance = progress.add(transition, executed);
 
         // A call that has never entered a changed function says nothing about which states lead there.
-        if (transition.hasCall() && progress.nearestDistanceOf(transition.move()) != Distance.FAR) {
+        if (transition.hasCall() && progress.nearestDistanceOf(transition.move()) != Distance.ELSEWHERE) {
             pathOdds.add(transition, distance);
         }
 
         Set<Novelty> novelties = noveltyTracker.add(transition, distance, executed, total.steps());
         if (!novelties.isEmpty()) {
-            int rank = Collections.min(novelties).ordinal() + (transition.idle() ? RANK_PENALTY_WITHOUT_CALL : 0);
-            entries.add(new Entry(transition, distance, rank));
+            int rank = Collections.min(novelties).ordinal() + (transition.hasNoCall() ? RANK_PENALTY_WITHOUT_CALL : 0);
+            novelTransitions.add(new NovelTransition(transition, distance, rank));
         }
     }
 
@@ -126,20 +126,20 @@ public final class Corpus {
         return kernels;
     }
 
-    public boolean indexing() {
-        return indexing;
+    public boolean buildsIndex() {
+        return buildsIndex;
     }
 
     /** The valid start states of the kernel under test. */
-    public StartStates validStartStates() {
+    public ValidStartStates validStartStates() {
         return validStartStates;
     }
 
     // Queries for planning further tests.
 
     /** The transitions that were new in some way, in the order of their discovery. The list only grows. */
-    public List<Entry> entries() {
-        return entries;
+    public List<NovelTransition> novelTransitions() {
+        return novelTransitions;
     }
 
     /** The states in which the patched and the unpatched kernel differ. */
@@ -148,12 +148,12 @@ public final class Corpus {
     }
 
     /** Whether this call has already been tested in this state. */
-    public boolean hasMade(State from, Move move) {
+    public boolean hasTested(State from, Move move) {
         return log.contains(from, move);
     }
 
     /** The instructions that the calls of transitions have run. */
-    public BitSet ranByCalls() {
+    public BitSet codeRunByTransitions() {
         return noveltyTracker.codeRunByTransitions();
     }
 
@@ -163,7 +163,7 @@ public final class Corpus {
     }
 
     /** Returns how near this call has ever come to the patch, in any state, process and pages. */
-    public Distance distance(Move move) {
+    public Distance nearestDistanceOf(Move move) {
         return progress.nearestDistanceOf(move);
     }
 
@@ -173,7 +173,7 @@ public final class Corpus {
     }
 
     /** Whether a transition has run the patch without an injected failure. */
-    public boolean plainCallRanPatch() {
+    public boolean hasRunPatchWithoutInjection() {
         return progress.hasRunPatchWithoutInjection();
     }
 
@@ -183,7 +183,7 @@ public final class Corpus {
     }
 
     /** Whether a call has taken a new path through the patch in the last third of the budget spent so far. */
-    public boolean findsNewPaths() {
+    public boolean hasRecentlyFoundNewPath() {
         return 3 * noveltyTracker.stepsAtLastNewPath() > 2 * total.steps();
     }
 
@@ -200,7 +200,7 @@ public final class Corpus {
     }
 
     /** Counts the transitions that differ from the unpatched kernel, but whose state {@link #isPrivate}. */
-    public long privateDifferences() {
+    public long privateDifferenceCount() {
         return log.countPrivateDifferences();
     }
 
@@ -212,7 +212,7 @@ public final class Corpus {
     }
 
     /** The number of states in which a race has run to its end and passed. */
-    public int racedStates() {
+    public int racedStateCount() {
         return statesWithPassedRace.size();
     }
 }

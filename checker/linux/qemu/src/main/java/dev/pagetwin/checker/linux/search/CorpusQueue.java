@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Chooses the earlier test from which a {@link Source} derives its next test. Each source has a queue of its own, which
- * follows the {@link Corpus#entries} and leaves out those that are too far from the patch. Each time the queue returns
+ * follows the {@link Corpus#novelTransitions} and leaves out those that are too far from the patch. Each time the queue returns
  * a transition, that transition has had a <em>turn</em>.
  *
  * <p>The queue alternates between two ways to choose:
@@ -30,7 +30,7 @@ public final class CorpusQueue {
     /** The penalty for each degree of {@link Distance} from the patch. It outweighs all other terms. */
     private static final int PENALTY_PER_DISTANCE = Short.MAX_VALUE;
 
-    /** What one earlier call adds to the {@link Transition#size} of a transition. */
+    /** What one earlier call adds to the {@link Transition#complexity} of a transition. */
     private static final int COMPLEXITY_PER_CALL = 2;
 
     /** The penalty for a program whose results the specification does not judge. */
@@ -42,9 +42,9 @@ public final class CorpusQueue {
     /**
      * One choice of the queue.
      *
-     * @param earlier how many turns the transition has had before
+     * @param earlierTurns how many turns the transition has had before
      */
-    public record Turn(Transition transition, int earlier) {}
+    public record Turn(Transition transition, int earlierTurns) {}
 
     /** Identifies transitions that have something in common. The groups get equal turns. */
     private sealed interface Group {}
@@ -63,17 +63,17 @@ public final class CorpusQueue {
 
     /** A transition of the corpus, with the groups that it belongs to and the number of turns that it has had. */
     private static final class Item {
-        final Corpus.Entry novel;
+        final Corpus.NovelTransition novel;
         final List<Group> groups;
-        /** The {@link Transition#size}, computed once. */
+        /** The {@link Transition#complexity}, computed once. */
         final int complexity;
 
         int turns;
 
-        Item(Corpus.Entry novel) {
+        Item(Corpus.NovelTransition novel) {
             this.novel = novel;
             this.groups = groupsOf(novel);
-            this.complexity = novel.transition().size();
+            this.complexity = novel.transition().complexity();
         }
 
         boolean isWithin(Distance limit) {
@@ -147,7 +147,7 @@ public final class CorpusQueue {
      * Takes up to {@code count} transitions whose start states have the same value in the given {@link Dimension}, for
      * example the same folio size.
      */
-    public List<Transition> nextAlike(int count, String dimension) {
+    public List<Transition> nextWithSameValueOf(int count, String dimension) {
         Transition first = poll();
         if (first == null) {
             return List.of();
@@ -165,7 +165,7 @@ public final class CorpusQueue {
     }
 
     /** The number of transitions that are near enough to the patch, and have had no turn. */
-    public long waiting() {
+    public long waitingCount() {
         queueNewTransitions();
         Distance limit = corpus.maxUsefulDistance();
         return items.stream()
@@ -227,8 +227,8 @@ public final class CorpusQueue {
      * Reads the transitions that the corpus has gained since the last call, and queues each transition that is wanted.
      */
     private void queueNewTransitions() {
-        while (transitionsSeen < corpus.entries().size()) {
-            Corpus.Entry novel = corpus.entries().get(transitionsSeen++);
+        while (transitionsSeen < corpus.novelTransitions().size()) {
+            Corpus.NovelTransition novel = corpus.novelTransitions().get(transitionsSeen++);
             if (wanted.test(novel.transition())) {
                 Item item = new Item(novel);
                 items.add(item);
@@ -241,7 +241,7 @@ public final class CorpusQueue {
         return itemsByGroup.computeIfAbsent(group, absent -> new ArrayList<>());
     }
 
-    private static List<Group> groupsOf(Corpus.Entry novel) {
+    private static List<Group> groupsOf(Corpus.NovelTransition novel) {
         Reach reach = novel.transition().reach();
         List<Group> groups = new ArrayList<>();
         groups.add(reach.differs() ? new DiffersFromBase() : new AtDistance(novel.distance()));
@@ -254,7 +254,7 @@ public final class CorpusQueue {
      * Rates an item; the lowest penalty comes first. Apart from the constants above, each of these adds 1:
      *
      * <ul>
-     *   <li>each point of the transition's {@link Corpus.Entry#rank}, which is 0 for the most novel transitions;
+     *   <li>each point of the transition's {@link Corpus.NovelTransition#rank}, which is 0 for the most novel transitions;
      *   <li>each turn that the item has had;
      *   <li>each earlier call in its state, and every two non-default values of its start state;
      *   <li>each doubling of the cost of its program;

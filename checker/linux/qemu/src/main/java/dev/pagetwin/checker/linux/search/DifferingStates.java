@@ -50,10 +50,10 @@ public final class DifferingStates {
      *
      * @param differing the properties of the pages that only one kernel has, such as {@code -saved tags}. Empty if only
      *     a call's result, a VMA or a counter differs.
-     * @param calls how many calls were made since the kernels first differed
-     * @param isFirst whether no earlier state differed in the same properties
+     * @param callsInChain how many calls were made since the kernels first differed
+     * @param isNewDifference whether no earlier state differed in the same properties
      */
-    public record DifferingState(State state, List<String> differing, int calls, boolean isFirst) {}
+    public record DifferingState(State state, List<String> differing, int callsInChain, boolean isNewDifference) {}
 
     /** The calls that one job is to make in a differing state. */
     public record Turn(State state, List<Move> moves) {}
@@ -99,13 +99,13 @@ public final class DifferingStates {
     void add(PageDifference difference) {
         State state = difference.after();
         // The state continues a chain if the kernels differed before its last call already.
-        DifferingState previousInChain = state.depth() == 0 ? null : everQueued.get(state.before());
+        DifferingState previousInChain = state.moveCount() == 0 ? null : everQueued.get(state.beforeLastMove());
         if (previousInChain != null && !previousInChain.differing.equals(difference.differing())) {
             movesChangingDifference
                     .computeIfAbsent(previousInChain.differing, absent -> new LinkedHashSet<>())
-                    .add(state.last());
+                    .add(state.lastMove());
         }
-        int calls = previousInChain == null ? 0 : previousInChain.calls + 1;
+        int calls = previousInChain == null ? 0 : previousInChain.callsInChain + 1;
         if (calls >= MAX_CHAIN_CALLS) {
             pagingChecks.add(state, Rank.NEW_PAIR);
             return;
@@ -128,7 +128,7 @@ public final class DifferingStates {
     /** Returns the penalty with which a state enters the queue. */
     private static int penalty(PageDifference difference, Rank rank, int callsInChain) {
         int costPenalty = SearchBudget.costPenalty(difference.steps());
-        int unusualValuesPenalty = difference.after().start().unusual().size() / UNUSUAL_VALUES_PER_PENALTY;
+        int unusualValuesPenalty = difference.after().start().nonDefaultValues().size() / UNUSUAL_VALUES_PER_PENALTY;
         return PENALTY_PER_RANK * rank.ordinal() + callsInChain + costPenalty + unusualValuesPenalty;
     }
 
@@ -138,7 +138,7 @@ public final class DifferingStates {
     }
 
     /** The number of states that {@link #nextForPagingRules} has yet to return. */
-    public long waitingForPagingRules() {
+    public long countWaitingForPagingRules() {
         return pagingChecks.size();
     }
 
@@ -170,7 +170,7 @@ public final class DifferingStates {
      * Returns the moves that have changed this difference into a different one. These moves evidently depend on the
      * differing facts.
      */
-    public Set<Move> actingOn(List<String> differing) {
+    public Set<Move> movesThatChanged(List<String> differing) {
         return movesChangingDifference.getOrDefault(differing, Set.of());
     }
 
@@ -209,7 +209,7 @@ public final class DifferingStates {
      * Updates the statistics with the calls that a job has made in differing states. A call counts only if its pages
      * were read back, and it had no injected failure.
      */
-    void count(JobResult result) {
+    void countFollowingCalls(JobResult result) {
         for (JobResult.TestedTransition tested : result.transitions()) {
             Transition transition = tested.transition();
             DifferingState candidate = everQueued.get(transition.from());
@@ -217,13 +217,13 @@ public final class DifferingStates {
             if (candidate != null && isReadBack && transition.hasCallWithoutInjectedFailure()) {
                 followed.add(candidate.state);
                 chainEnds.add(transition.after());
-                longestChain = Math.max(longestChain, candidate.calls + 1);
+                longestChain = Math.max(longestChain, candidate.callsInChain + 1);
             }
         }
     }
 
     /** The number of differing states in which no further call has been made. */
-    public long unfollowed() {
+    public long unfollowedCount() {
         return everQueued.size() - followed.size();
     }
 
@@ -233,7 +233,7 @@ public final class DifferingStates {
     }
 
     /** The number of calls that were made in a differing state, and then read back. */
-    public long chains() {
+    public long chainCount() {
         return chainEnds.size();
     }
 

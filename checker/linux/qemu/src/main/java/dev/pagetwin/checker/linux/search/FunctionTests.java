@@ -48,8 +48,8 @@ final class FunctionTests {
      */
     record Candidate(State after, boolean hasNoCall, long cost, BitSet features) {
         static Candidate of(Transition transition) {
-            long penalty = (transition.idle() ? NO_CALL_COST : 0)
-                    + (transition.move().injected() ? INJECTED_COST : 0)
+            long penalty = (transition.hasNoCall() ? NO_CALL_COST : 0)
+                    + (transition.move().hasInjectedFailure() ? INJECTED_COST : 0)
                     + (transition.program().uses(Arg.UNCHECKED) ? UNCHECKED_COST : 0);
             BitSet features = new BitSet();
             boolean isOrdinary = penalty == 0;
@@ -57,8 +57,8 @@ final class FunctionTests {
                 transition.from().start().values().forEach(value -> features.set(value.id()));
                 features.set(Dimension.VALUES.size() + transition.move().type().ordinal());
             }
-            long cost = penalty + transition.steps() + transition.size();
-            return new Candidate(transition.from().then(transition.move()), transition.idle(), cost, features);
+            long cost = penalty + transition.steps() + transition.complexity();
+            return new Candidate(transition.from().then(transition.move()), transition.hasNoCall(), cost, features);
         }
     }
 

@@ -39,7 +39,7 @@ public record Index(List<String> programs, int[] passing, List<Row> rows, List<F
      *
      * @param names all counterexamples, in the order in which the index got them
      */
-    public Set<String> redundant(List<String> names, Predicate<KernelFunction> wanted) {
+    public Set<String> redundantCounterexamples(List<String> names, Predicate<KernelFunction> wanted) {
         List<Row> wantedRows =
                 rows.stream().filter(row -> wanted.test(row.function)).toList();
         if (wantedRows.isEmpty()) {
@@ -59,7 +59,7 @@ public record Index(List<String> programs, int[] passing, List<Row> rows, List<F
     }
 
     /** Returns the programs that enter the wanted functions, taking one for each function in turn. */
-    public List<State> entering(Predicate<KernelFunction> wanted) {
+    public List<State> programsEntering(Predicate<KernelFunction> wanted) {
         List<List<Integer>> found = rows.stream()
                 .filter(row -> wanted.test(row.function))
                 .map(row -> IntStream.of(row.programs).boxed().toList())

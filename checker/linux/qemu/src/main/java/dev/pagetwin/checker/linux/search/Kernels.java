@@ -25,7 +25,7 @@ public record Kernels(Capabilities features, Patch patch, Vm.Image tested, Vm.@N
     }
 
     /** Whether there is a base, and the QEMU plugin can read the same kernel structures in both kernels. */
-    public boolean readAlike() {
+    public boolean canReadSameStructures() {
         Vm.Image unpatched = base;
         return unpatched != null
                 && Stream.of(Layout.Part.values()).allMatch(part -> tested.reads(part) == unpatched.reads(part));

@@ -32,7 +32,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
     /** Returns the job that checks these transitions with their read-back, or null if there are none. */
     public static @Nullable LeakCheck of(List<Transition> transitions, Capabilities kernel) {
         List<Program> programs = transitions.stream()
-                .map(transition -> transition.space(kernel))
+                .map(transition -> transition.addressSpaceAfter(kernel))
                 .map(space -> space.program(space.readBack()))
                 .toList();
         return programs.isEmpty() ? null : new LeakCheck(programs, transitions);
@@ -40,20 +40,20 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
 
     @Override
     public void run(Worker worker) {
-        worker.count(Counter.CHECKED_FOR_LEAKS, test(worker, programs).size());
+        worker.count(Counter.CHECKED_FOR_LEAKS, runAndCheck(worker, programs).size());
         for (JobResult.Failed failed : worker.result().failures()) {
             int index = programs.indexOf(failed.program());
             boolean hasTransition = 0 <= index && index < transitions.size();
             // The corpus must learn of a possible security bug, so that no report names the transition.
             if (hasTransition && failed.ours().stream().anyMatch(Failure::sensitive)) {
-                Transition privateFailure = transitions.get(index).with(Transition.Result.FAILED_PRIVATELY);
+                Transition privateFailure = transitions.get(index).withResult(Transition.Result.FAILED_PRIVATELY);
                 worker.result().transitions().add(new JobResult.TestedTransition(privateFailure, Code.NONE, ""));
             }
         }
     }
 
     /** Runs programs, reports their failures and leaks, and returns their outcomes. A crash resets the kernel. */
-    public static List<Outcome> test(Worker worker, List<Program> programs) {
+    public static List<Outcome> runAndCheck(Worker worker, List<Program> programs) {
         Runner runner = worker.tested().runner();
         List<Outcome> outcomes = new ArrayList<>();
         List<Program> batch = new ArrayList<>();
@@ -64,7 +64,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             Outcome outcome = runner.next(programs.get(i), /* profile= */ false);
             outcomes.add(outcome);
             worker.result().statistics().addChecks(outcome);
-            worker.report(batch, outcome, /* theirs= */ null);
+            worker.reportFailures(batch, outcome, /* theirs= */ null);
             if (!outcome.crashed()) {
                 batch.add(programs.get(i));
             }
@@ -124,7 +124,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
                 .toList();
         Outcome lateFailuresOnly = new Outcome(
                 outcome.program(), outcome.trace(), outcome.judged(), failuresAfterLastCall, /* abandoned= */ null);
-        worker.report(earlier, lateFailuresOnly, /* theirs= */ null);
+        worker.reportFailures(earlier, lateFailuresOnly, /* theirs= */ null);
         return !failuresAfterLastCall.isEmpty();
     }
 }

@@ -25,7 +25,7 @@ final class NoveltyTracker {
     private record PathKey(int path, boolean differsFromBase, boolean hasNoCall, boolean hasInjectedFailure) {
         static PathKey of(Transition transition) {
             Reach reach = transition.reach();
-            return new PathKey(reach.path(), reach.differs(), transition.idle(), transition.move().injected());
+            return new PathKey(reach.path(), reach.differs(), transition.hasNoCall(), transition.move().hasInjectedFailure());
         }
     }
 

@@ -35,26 +35,26 @@ final class PatchProgress {
         // does not show how near its call comes to the patch.
         if (!transition.hasDifferences()) {
             nearestDistanceByCall.merge(
-                    transition.move().kind(), distance, BinaryOperator.minBy(Comparator.naturalOrder()));
+                    transition.move().callByProcessZero(), distance, BinaryOperator.minBy(Comparator.naturalOrder()));
         }
         if (transition.hasCallWithoutInjectedFailure()) {
             Code changedCodeRun = executed.within(kernels.patch().changed());
             changedCodeRun.addTo(changedCodeRunWithoutInjection);
         }
-        hasRunPatchWithoutInjection |= transition.ranPatch() && transition.plain();
-        hasCallEnteredChangedFunction |= transition.hasCall() && distance != Distance.FAR;
+        hasRunPatchWithoutInjection |= transition.ranPatch() && transition.hasNoInjectedFailure();
+        hasCallEnteredChangedFunction |= transition.hasCall() && distance != Distance.ELSEWHERE;
         return distance;
     }
 
     private Distance distanceOf(Transition transition) {
         if (transition.ranPatch() || transition.hasDifferences() || !kernels.hasChangedCode()) {
-            return Distance.HIT;
+            return Distance.AT_PATCH;
         }
-        return transition.enteredChangedFunction() ? Distance.NEAR : Distance.FAR;
+        return transition.enteredChangedFunction() ? Distance.IN_CHANGED_FUNCTION : Distance.ELSEWHERE;
     }
 
     Distance nearestDistanceOf(Move move) {
-        return nearestDistanceByCall.getOrDefault(move.kind(), Distance.FAR);
+        return nearestDistanceByCall.getOrDefault(move.callByProcessZero(), Distance.ELSEWHERE);
     }
 
     boolean hasRunPatchWithoutInjection() {
@@ -77,10 +77,10 @@ final class PatchProgress {
      */
     Distance maxUsefulDistance(BitSet coverage) {
         if (!hasCallEnteredChangedFunction || !coversEachChangedFunction(coverage)) {
-            return Distance.FAR;
+            return Distance.ELSEWHERE;
         }
         boolean someChangedCodeHasNotRun = kernels.patch().changed().missingIn(changedCodeRunWithoutInjection) > 0;
-        return someChangedCodeHasNotRun ? Distance.NEAR : Distance.HIT;
+        return someChangedCodeHasNotRun ? Distance.IN_CHANGED_FUNCTION : Distance.AT_PATCH;
     }
 
     private boolean coversEachChangedFunction(BitSet coverage) {

@@ -28,7 +28,7 @@ final class PathHistory {
     private final Set<Call> arguments = new HashSet<>();
     private final Set<CallType> previousCalls = new HashSet<>();
 
-    /** The least {@link Transition#size} so far. */
+    /** The least {@link Transition#complexity} so far. */
     private int smallestSize = Integer.MAX_VALUE;
 
     /** Records a transition, and returns all that is new about it. */
@@ -40,17 +40,17 @@ final class PathHistory {
         if (byCallType.isEmpty()) {
             found.add(Novelty.NEW_PATH);
         }
-        if (!byCallType.containsKey(move.type()) || transition.size() < smallestSize) {
+        if (!byCallType.containsKey(move.type()) || transition.complexity() < smallestSize) {
             found.add(Novelty.NEW_CALL);
         }
-        smallestSize = Math.min(smallestSize, transition.size());
+        smallestSize = Math.min(smallestSize, transition.complexity());
         if (byAnyCall.contexts.add(context)) {
             found.add(Novelty.NEW_CONTEXT);
         }
 
         // The number of the failing allocation is no new argument.
-        boolean newArguments = arguments.add(move.injected() ? Call.of(move.type()) : move.kind());
-        boolean newPreviousCall = previousCalls.add(transition.from().last().type());
+        boolean newArguments = arguments.add(move.hasInjectedFailure() ? Call.of(move.type()) : move.callByProcessZero());
+        boolean newPreviousCall = previousCalls.add(transition.from().lastMove().type());
         boolean newValue = byAnyCall.values.addAll(values);
         if (newArguments || newPreviousCall || newValue) {
             found.add(Novelty.NEW_DETAIL);

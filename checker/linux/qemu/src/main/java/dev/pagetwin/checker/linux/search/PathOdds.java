@@ -29,7 +29,7 @@ final class PathOdds {
     void add(Transition transition, Distance distance) {
         for (Dimension.Value value : transition.from().start().values()) {
             callsByValue[value.id()]++;
-            if (distance != Distance.FAR) {
+            if (distance != Distance.ELSEWHERE) {
                 callsOnPathOf(transition)[value.id()]++;
             }
         }

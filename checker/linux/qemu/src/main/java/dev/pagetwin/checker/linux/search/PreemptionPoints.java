@@ -51,12 +51,12 @@ public record PreemptionPoints(
         Call setup = program.setup();
         Call call = program.calls().get(index).with(Arg.KILL, 0);
         List<Call> earlier = program.calls().subList(0, index);
-        Subject kernel = new Subject(runner, unused -> {});
+        MeteredKernel kernel = new MeteredKernel(runner, unused -> {});
         Profile real = kernel.profile(new Program(setup, earlier), call, unused -> {});
         if (real == null) {
             return null;
         }
-        int latency = kernel.latency(Runner.bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP)));
+        int latency = kernel.measureInterruptLatency(Runner.bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP)));
         // An interrupt arrives later than its delay, so the latency is subtracted.
         IntUnaryOperator toDelay = time -> Math.max(0, Math.min(Arg.DELAY.max(), time - latency));
         Profile recorded = Objects.requireNonNullElse(
@@ -104,7 +104,7 @@ public record PreemptionPoints(
             return null;
         }
         try (Runner recorder = new Runner(recording)) {
-            return new Subject(recorder, unused -> {}).profile(prefix, call, unused -> {});
+            return new MeteredKernel(recorder, unused -> {}).profile(prefix, call, unused -> {});
         }
     }
 

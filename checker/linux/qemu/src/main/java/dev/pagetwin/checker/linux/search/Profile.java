@@ -45,7 +45,7 @@ public record Profile(List<Trace.Point> points, int length, Footprint footprint)
     public int draw(Dice dice) {
         List<Trace.Point> changed = points.stream().filter(Trace.Point::inPatch).toList();
         if (!changed.isEmpty() && !dice.oneIn(4)) {
-            int distance = dice.oneIn(2) ? dice.logarithmic(NEAR_INSTRUCTIONS) : dice.below(NEAR_INSTRUCTIONS);
+            int distance = dice.oneIn(2) ? dice.logUniformUpTo(NEAR_INSTRUCTIONS) : dice.below(NEAR_INSTRUCTIONS);
             int changedCodeTime = dice.of(changed).delay();
             int direction = dice.of(-1, -1, 1);
             return Math.max(0, changedCodeTime + direction * distance);

@@ -169,7 +169,7 @@ public final class Scheduler {
         // Near the end of the budget, fewer jobs are planned ahead, so that little work is submitted and never used.
         // Only half of the remaining budget is planned, and at least one job.
         long jobsLeftInBudget = (limit - steeringSteps) / SearchBudget.STEPS_PER_JOB;
-        long maxJobsAhead = SearchBudget.window(steeringSteps);
+        long maxJobsAhead = SearchBudget.maxJobsAhead(steeringSteps);
         long maxRunningJobs = Math.min(maxJobsAhead, 1 + jobsLeftInBudget / 2);
         for (Account account : accounts) {
             // This is account.spent / steeringSteps <= weight / 100, without a division.
@@ -266,9 +266,9 @@ public final class Scheduler {
         for (Account account : accounts) {
             if (account.share.strategy() == strategy) {
                 testsRun += account.testsRun;
-                possible += account.share.source().possible();
+                possible += account.share.source().possibleTests();
                 cost += account.spent;
-                leftOut.putAll(account.share.source().leftOut());
+                leftOut.putAll(account.share.source().testsLeftOut());
             }
         }
         // A total of 0 means that the number of possible tests is unknown. Otherwise it is at least the number run.

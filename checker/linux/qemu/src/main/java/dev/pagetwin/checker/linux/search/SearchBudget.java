@@ -60,7 +60,7 @@ public record SearchBudget(long steps, long extended) {
      * The steps of the short search that comes before the {@link Index} is used. They are few, since every passing
      * check spends them.
      */
-    public long beforeIndex() {
+    public long stepsBeforeIndex() {
         return Math.min(steps, FOR_PATCH.steps) / BEFORE_INDEX_DIVISOR;
     }
 
@@ -73,7 +73,7 @@ public record SearchBudget(long steps, long extended) {
      * How many jobs are planned ahead after {@code spent} steps. The number starts small, because early results change
      * the plans most. It grows so that a long search can keep a cluster busy. It must not depend on the engine.
      */
-    static int window(long spent) {
+    static int maxJobsAhead(long spent) {
         return (int) Math.min(MAX_JOBS_AHEAD, MIN_JOBS_AHEAD + Math.sqrt(spent) / 6);
     }
 
@@ -83,7 +83,7 @@ public record SearchBudget(long steps, long extended) {
     }
 
     /** The number of CPUs for a source's n-th job. */
-    public static int cpus(int job, Capabilities kernel) {
+    public static int cpusForJob(int job, Capabilities kernel) {
         boolean isTurnOfTwoCpus = job > JOBS_BEFORE_TWO_CPUS && job % TWO_CPUS_EVERY == 0;
         return isTurnOfTwoCpus && kernel.has(Feature.TWO_CPUS) ? 2 : 1;
     }

@@ -27,12 +27,12 @@ public interface Source {
     }
 
     /** Estimates how many tests this source knows of, run or not. Returns 0 if there is no bound. */
-    default long possible() {
+    default long possibleTests() {
         return 0;
     }
 
     /** The work that was still planned when the budget ended: a count for each description that the report prints. */
-    default Map<String, Long> leftOut() {
+    default Map<String, Long> testsLeftOut() {
         return Map.of();
     }
 }

@@ -57,46 +57,46 @@ public record Transition(
     }
 
     /** How complex the state is: 1 for each non-default value of its start state, and 2 for each earlier call. */
-    public int size() {
-        return from.start().unusual().size() + 2 * from.depth();
+    public int complexity() {
+        return from.start().nonDefaultValues().size() + 2 * from.moveCount();
     }
 
     /** Whether the transition only builds its state and reads the pages back, with no call between the two. */
-    public boolean idle() {
-        return move.equals(Move.IDLE);
+    public boolean hasNoCall() {
+        return move.equals(Move.NO_CALL);
     }
 
     /** Whether the transition tests a call of its own, and not only the building of its state. */
     public boolean hasCall() {
-        return !idle();
+        return !hasNoCall();
     }
 
     /** Whether the call ran without an injected failure or SIGKILL. */
-    public boolean plain() {
-        return !move.injected();
+    public boolean hasNoInjectedFailure() {
+        return !move.hasInjectedFailure();
     }
 
     /** Whether the transition tests a call of its own, and injects no failure or SIGKILL into it. */
     public boolean hasCallWithoutInjectedFailure() {
-        return hasCall() && plain();
+        return hasCall() && hasNoInjectedFailure();
     }
 
     /** Whether the search has checked the effect of the call. */
-    public boolean judged() {
+    public boolean wasEffectChecked() {
         return result != Result.MISSED_PATCH;
     }
 
     public State after() {
-        return idle() ? from : from.then(move);
+        return hasNoCall() ? from : from.then(move);
     }
 
     /** Computes the address space after the call. Keeping one for each transition would take much memory. */
-    public AddressSpace space(Capabilities kernel) {
+    public AddressSpace addressSpaceAfter(Capabilities kernel) {
         return Optional.ofNullable(AddressSpace.of(kernel, from.then(move))).orElseThrow();
     }
 
     /** Returns a copy with another result, and without observations. */
-    public Transition with(Result other) {
+    public Transition withResult(Result other) {
         return new Transition(from, move, program, reach, steps, other, List.of(), List.of());
     }
 
@@ -132,7 +132,7 @@ public record Transition(
      * Whether the patched kernel can be compared with the unpatched one after these calls. An injected failure rules
      * that out, and so does a call that is marked as not compared.
      */
-    public static boolean comparable(List<Move> moves) {
-        return moves.stream().noneMatch(move -> move.injected() || move.has(CallRow.Flag.NOT_COMPARED));
+    public static boolean allowComparingKernels(List<Move> moves) {
+        return moves.stream().noneMatch(move -> move.hasInjectedFailure() || move.has(CallRow.Flag.NOT_COMPARED));
     }
 }

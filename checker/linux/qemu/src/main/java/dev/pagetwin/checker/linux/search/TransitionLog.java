@@ -53,7 +53,7 @@ final class TransitionLog {
     List<Transition> transitions() {
         return transitions.values().stream()
                 .map(transition ->
-                        isPrivate(transition.after()) ? transition.with(Result.FAILED_PRIVATELY) : transition)
+                        isPrivate(transition.after()) ? transition.withResult(Result.FAILED_PRIVATELY) : transition)
                 .sorted(Comparator.comparingInt(
                         transition -> transition.program().calls().size()))
                 .toList();
@@ -73,6 +73,6 @@ final class TransitionLog {
      * failure.
      */
     boolean isPrivate(State state) {
-        return IntStream.rangeClosed(0, state.depth()).mapToObj(state::at).anyMatch(failedPrivately::contains);
+        return IntStream.rangeClosed(0, state.moveCount()).mapToObj(state::afterFirstMoves).anyMatch(failedPrivately::contains);
     }
 }

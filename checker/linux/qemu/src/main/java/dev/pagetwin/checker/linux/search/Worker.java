@@ -24,8 +24,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>{@link #tested} and {@link #base} run programs on the kernel under test and on the kernel without the patch.
- *   <li>{@link #report}, {@link #compare} and {@link #count} add to the job's {@link #result}.
- *   <li>{@link #hasSpent} tells the job when it has used its part of the {@link SearchBudget}.
+ *   <li>{@link #reportFailures}, {@link #checkForRegression} and {@link #count} add to the job's {@link #result}.
+ *   <li>{@link #hasSpentOrMustStop} tells the job when it has used its part of the {@link SearchBudget}.
  * </ul>
  *
  * <p>A worker holds VMs only during a job. Variables named {@code ours} belong to the kernel under test, and those
@@ -35,20 +35,20 @@ public final class Worker implements Stop {
     private final Kernels kernels;
     private final Stop stop;
     /**
-     * Runs programs on the kernel under test. Each job wraps it in a new {@link Subject}, which counts that job's work.
+     * Runs programs on the kernel under test. Each job wraps it in a new {@link MeteredKernel}, which counts that job's work.
      */
     private final Runner testedRunner;
     /** Runs programs on the base. Null if the search has no base. */
     private final @Nullable Runner baseRunner;
 
-    /** The cache of {@link #latency}. */
+    /** The cache of {@link #interruptLatency}. */
     private final Map<Integer, Integer> latencyByCpuCount = new HashMap<>();
 
     private JobResult result = JobResult.empty();
     /** The current job's view of the kernel under test. */
-    private Subject tested;
+    private MeteredKernel tested;
     /** The current job's view of the base. Null if the search has no base. */
-    private @Nullable Subject base;
+    private @Nullable MeteredKernel base;
 
     public Worker(Kernels kernels, Stop stop) {
         Vm.Image unpatched = kernels.base();
@@ -57,7 +57,7 @@ public final class Worker implements Stop {
         this.testedRunner = new Runner(kernels.tested());
         this.baseRunner = unpatched == null ? null : new Runner(unpatched);
         // This is a placeholder, which run() replaces for each job.
-        this.tested = new Subject(testedRunner, unused -> {});
+        this.tested = new MeteredKernel(testedRunner, unused -> {});
     }
 
     /**
@@ -73,8 +73,8 @@ public final class Worker implements Stop {
         try (Runner ours = testedRunner;
                 @Nullable Runner theirs = baseRunner) {
             forgetPreviousJob(ours);
-            tested = new Subject(ours, this::addChecksAndBranches);
-            base = theirs == null ? null : new Subject(theirs, this::addBaseBranches);
+            tested = new MeteredKernel(ours, this::addChecksAndBranches);
+            base = theirs == null ? null : new MeteredKernel(theirs, this::addBaseBranches);
             if (!shouldStop()) {
                 job.run(this);
             }
@@ -125,11 +125,11 @@ public final class Worker implements Stop {
         return kernels;
     }
 
-    public Subject tested() {
+    public MeteredKernel tested() {
         return tested;
     }
 
-    public @Nullable Subject base() {
+    public @Nullable MeteredKernel base() {
         return base;
     }
 
@@ -143,20 +143,20 @@ public final class Worker implements Stop {
      * null if the prefix or the call does not run to its end.
      */
     public @Nullable Profile profile(Program prefix, Call call) {
-        return tested.profile(prefix, call, outcome -> report(/* earlier= */ List.of(), outcome, /* theirs= */ null));
+        return tested.profile(prefix, call, outcome -> reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null));
     }
 
     /**
      * Returns how many instructions later than requested the interrupt of a race arrives on the kernel under test. It
-     * is measured once for each number of CPUs; see {@link Subject#latency}.
+     * is measured once for each number of CPUs; see {@link MeteredKernel#measureInterruptLatency}.
      */
-    public int latency(int cpus) {
+    public int interruptLatency(int cpus) {
         Call setup = Call.of(CallType.SETUP).with(Arg.SWAP, kernels.features().anySwapDevice());
-        return latencyByCpuCount.computeIfAbsent(cpus, unused -> tested.latency(Race.onCpus(setup, cpus)));
+        return latencyByCpuCount.computeIfAbsent(cpus, unused -> tested.measureInterruptLatency(Race.onCpus(setup, cpus)));
     }
 
     /** Whether the job has used {@code limit} steps, or a stop is requested. */
-    public boolean hasSpent(long limit) {
+    public boolean hasSpentOrMustStop(long limit) {
         return steps() >= limit || shouldStop();
     }
 
@@ -185,7 +185,7 @@ public final class Worker implements Stop {
      * @param earlier the programs that ran before it in the same boot
      * @param theirs the outcome on the base, or null if the program did not run there
      */
-    public void report(List<Program> earlier, Outcome ours, @Nullable Outcome theirs) {
+    public void reportFailures(List<Program> earlier, Outcome ours, @Nullable Outcome theirs) {
         Failure baseFailure = theirs == null ? null : theirs.failure();
         if (ours.failure() != null || baseFailure != null) {
             Finding findingOnBase =
@@ -206,15 +206,15 @@ public final class Worker implements Stop {
      * Runs an outcome's program on the base too, and reports any <em>regression</em>: a call that works only on the
      * base. Does nothing if there is no base, or if the outcome shows that no regression is possible.
      */
-    public void compare(Outcome ours) {
-        Subject theirs = base;
+    public void checkForRegression(Outcome ours) {
+        MeteredKernel theirs = base;
         if (theirs != null && Regression.possible(ours, /* first= */ 1)) {
-            compare(ours, theirs.runner().run(ours.program()));
+            checkForRegression(ours, theirs.runner().run(ours.program()));
         }
     }
 
     /** Reports a regression, which is a call that works only on the base, if the outcomes show one. */
-    public void compare(Outcome ours, Outcome theirs) {
+    public void checkForRegression(Outcome ours, Outcome theirs) {
         count(Counter.CHECKED_FOR_REGRESSIONS, 1);
         Failure regression = Regression.between(theirs, ours);
         if (regression != null) {

@@ -14,7 +14,7 @@ import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.StartState;
-import dev.pagetwin.checker.linux.search.state.StartStates;
+import dev.pagetwin.checker.linux.search.state.ValidStartStates;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -309,7 +309,7 @@ class CallEffectsTest {
 
     /** The plainest state with some values, or null if the kernel has none. */
     private static StartState startState(String version, String values) {
-        return new StartStates(features(version)).vary(StartState.DEFAULT, StartState.valuesIn(values));
+        return new ValidStartStates(features(version)).nearestWith(StartState.DEFAULT, StartState.valuesIn(values));
     }
 
     private static List<PageState> pagesIn(String version, State state) {
@@ -359,7 +359,7 @@ class CallEffectsTest {
             if (start != null) {
                 Dimension.Value value = StartState.valuesIn(values).get(0);
                 List<PageState> pages = pagesIn(version, new State(start));
-                softly.assertThat(start.tests(value) && start.confirmedBy(pages).contains(value))
+                softly.assertThat(start.countsAsTestOf(value) && start.confirmedBy(pages).contains(value))
                         .as("%s: %s", start, pages)
                         .isTrue();
             }

@@ -128,7 +128,7 @@ public final class FakeSearch implements Scheduler.Listener {
     public FakeSearch make(TransitionChecks checks, String... states) {
         List<TransitionPlan> plans = Stream.of(states)
                 .map(State::parse)
-                .map(state -> new TransitionPlan(state.before(), List.of(state.last()), checks))
+                .map(state -> new TransitionPlan(state.beforeLastMove(), List.of(state.lastMove()), checks))
                 .toList();
         return run(new TransitionJob(plans, Long.MAX_VALUE));
     }
@@ -216,7 +216,7 @@ public final class FakeSearch implements Scheduler.Listener {
                 total.coverage(),
                 total.branches(),
                 bugs(),
-                corpus.entries(),
+                corpus.novelTransitions(),
                 corpus.transitions());
     }
 

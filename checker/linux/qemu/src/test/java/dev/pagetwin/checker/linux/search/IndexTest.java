@@ -46,10 +46,10 @@ public class IndexTest {
 
     @Test
     void aPathHasItsCheapestProgramAndAnInjectedFailureOnlyIfItNeedsOne() {
-        assertThat(INDEX.entering(named("madvise.cold")))
+        assertThat(INDEX.programsEntering(named("madvise.cold")))
                 .startsWith(State.parse("default; fork; madvise.cold"))
-                .noneMatch(state -> state.last().injected());
-        assertThat(INDEX.entering(named("mprotect"))).containsExactly(State.parse("default; mprotect fail-nth=1"));
+                .noneMatch(state -> state.lastMove().hasInjectedFailure());
+        assertThat(INDEX.programsEntering(named("mprotect"))).containsExactly(State.parse("default; mprotect fail-nth=1"));
     }
 
     @Test
@@ -57,19 +57,19 @@ public class IndexTest {
         assertThat(INDEX.failures())
                 .extracting(finding -> finding.failure().title())
                 .containsExactly("WARNING in made_up");
-        assertThat(INDEX.entering(named("mlock"))).isEmpty();
+        assertThat(INDEX.programsEntering(named("mlock"))).isEmpty();
     }
 
     @Test
     void aCounterexampleIsRedundantIfItPassesAndHasNoPathOfItsOwn() {
-        assertThat(INDEX.redundant(FILES, named("madvise.cold"))).containsExactly("plain");
-        assertThat(INDEX.redundant(FILES, named("mmap"))).hasSize(1).doesNotContain("failing");
+        assertThat(INDEX.redundantCounterexamples(FILES, named("madvise.cold"))).containsExactly("plain");
+        assertThat(INDEX.redundantCounterexamples(FILES, named("mmap"))).hasSize(1).doesNotContain("failing");
     }
 
     @Test
     void indexedProgramsLeadASearchToThePatch() {
         FakeSearch search = FakeSearch.of("lost-data on fork, madvise.cold, read", "", CallType.COLD);
-        List<State> seeds = INDEX.entering(named("madvise.cold"));
+        List<State> seeds = INDEX.programsEntering(named("madvise.cold"));
         List<Share> shares = new SearchPlan(search.corpus, FakeSearch.STARTS, seeds, List.of(), new Dice(1))
                 .forCheck(Set.of(Strategy.DIRECTED), Set.of(), List.of());
         assertThat(search.run(SearchBudget.of(SearchBudget.STEPS_PER_JOB), shares)
@@ -79,12 +79,12 @@ public class IndexTest {
 
     @Test
     void aCostlierProgramIsKeptOnlyForANewValue() {
-        assertThat(INDEX.entering(named("munlock")))
+        assertThat(INDEX.programsEntering(named("munlock")))
                 .containsExactly(State.parse("default; munlock"), State.parse("backing=shared; fork; munlock"));
     }
 
     @Test
     void noCounterexampleIsRedundantForAFunctionThatNothingEnters() {
-        assertThat(INDEX.redundant(FILES, named("collapse"))).isEmpty();
+        assertThat(INDEX.redundantCounterexamples(FILES, named("collapse"))).isEmpty();
     }
 }

@@ -113,7 +113,7 @@ class SchedulerTest {
     void aHunkThatManyTransitionsRunDoesNotCrowdOutARareOne() {
         FakeSearch search = FakeSearch.of("", null, CallType.COLD, CallType.MLOCK);
         Dimension.VALUES.stream()
-                .map(value -> search.corpus.validStartStates().vary(StartState.DEFAULT, List.of(value)))
+                .map(value -> search.corpus.validStartStates().nearestWith(StartState.DEFAULT, List.of(value)))
                 .forEach(start -> search.make(TransitionChecks.DIRECTED, start + "; madvise.cold"));
         search.make(TransitionChecks.DIRECTED, "default; mlock", "default; fork");
         List<CallType> turns = new CorpusQueue(search.corpus, Integer.MAX_VALUE, unused -> true)
@@ -126,11 +126,11 @@ class SchedulerTest {
     void anyCallIsWorthWorkUntilEachChangedFunctionHasRun() {
         FakeSearch search = FakeSearch.of("", null, CallType.COLD, CallType.MLOCK);
         search.make(TransitionChecks.DIRECTED, "default; mlock");
-        assertThat(search.corpus.maxUsefulDistance()).isEqualTo(Corpus.Distance.FAR);
+        assertThat(search.corpus.maxUsefulDistance()).isEqualTo(Corpus.Distance.ELSEWHERE);
         // If an error path were enough, the strategies that start from plain calls would have none.
         search.make(TransitionChecks.DIRECTED, "default; madvise.cold fail-nth=1");
-        assertThat(search.corpus.maxUsefulDistance()).isEqualTo(Corpus.Distance.NEAR);
+        assertThat(search.corpus.maxUsefulDistance()).isEqualTo(Corpus.Distance.IN_CHANGED_FUNCTION);
         search.make(TransitionChecks.DIRECTED, "default; madvise.cold");
-        assertThat(search.corpus.maxUsefulDistance()).isEqualTo(Corpus.Distance.HIT);
+        assertThat(search.corpus.maxUsefulDistance()).isEqualTo(Corpus.Distance.AT_PATCH);
     }
 }

@@ -23,7 +23,7 @@ public final class SearchExtension {
         result.schedules().forEach(race -> sitesOfRaces.addAll(race.reach().sites()));
         result.transitions().stream()
                 .map(JobResult.TestedTransition::transition)
-                .filter(transition -> !transition.move().injected())
+                .filter(transition -> !transition.move().hasInjectedFailure())
                 .forEach(transition -> sitesOfSingleCalls.addAll(transition.reach().sites()));
     }
 
@@ -39,6 +39,6 @@ public final class SearchExtension {
         if (!sitesOfSingleCalls.containsAll(sitesOfRaces)) {
             return "changed code that only races reach";
         }
-        return corpus.findsNewPaths() ? "new paths through the patch" : null;
+        return corpus.hasRecentlyFoundNewPath() ? "new paths through the patch" : null;
     }
 }

@@ -56,7 +56,7 @@ record Budgets(Budget given, Set<Purpose> planned) {
      * is slow, so that search first tries for a while without it.
      */
     KernelSearch.Indexing indexingOfFirstSearch() {
-        return new KernelSearch.Indexing(totalBudget().forIndex(), totalBudget().beforeIndex());
+        return new KernelSearch.Indexing(totalBudget().forIndex(), totalBudget().stepsBeforeIndex());
     }
 
     /**

@@ -52,7 +52,7 @@ public final class Journal implements Engine {
      */
     private String digest = "";
 
-    private long reused;
+    private long reusedSteps;
 
     public Journal(Store store, Engine engine, Stop stop) {
         this.store = store;
@@ -81,7 +81,7 @@ public final class Journal implements Engine {
             store.write(oldest.name, result);
         }
         if (saved != null) {
-            reused += saved.steps();
+            reusedSteps += saved.steps();
         }
         return result;
     }
@@ -103,8 +103,8 @@ public final class Journal implements Engine {
     }
 
     /** The steps of the results that were read from the store. */
-    public long reused() {
-        return reused;
+    public long reusedSteps() {
+        return reusedSteps;
     }
 
     @Override

@@ -99,7 +99,7 @@ final class Measurement {
 
     private Trace run(Program reading) {
         Outcome outcome = worker.tested().runner().run(reading);
-        worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
+        worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
         return outcome.trace();
     }
 

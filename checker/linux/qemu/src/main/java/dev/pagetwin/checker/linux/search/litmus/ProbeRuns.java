@@ -40,7 +40,7 @@ record ProbeRuns(Worker worker, Program program, int callsAtSnapshot, int observ
         }
         Outcome outcome = runner.resume(probing, /* unchecked= */ true);
         if (outcome.crashed()) {
-            worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
+            worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
         }
         return outcome;
     }

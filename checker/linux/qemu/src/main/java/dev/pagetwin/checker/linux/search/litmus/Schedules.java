@@ -42,14 +42,14 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         LitmusRunCounter counter = new LitmusRunCounter(worker, variant, /* sweepsDelay= */ !delays.isEmpty());
         for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {
             Outcome outcome = execute(worker, programs.get(i));
-            worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
+            worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
             counter.countRun( outcome.trace());
             Program programWithOutcome = programs.get(i);
             if (outcome.failure() == null && outcome.abandoned() == null && needsSettledRun(programWithOutcome)) {
                 programWithOutcome =
                         new Program(programWithOutcome.setup().with(Arg.SETTLED, true), programWithOutcome.calls());
                 outcome = worker.runWhole(programWithOutcome);
-                worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
+                worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
             }
             addAnswer(worker, programWithOutcome, outcome, executed);
             counter.noteIndirectResults( programWithOutcome, outcome.trace());
@@ -69,7 +69,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         }
         Outcome outcome = worker.runWhole(program);
         // Check for a regression against the kernel without the patch.
-        worker.compare(outcome);
+        worker.checkForRegression(outcome);
         return outcome;
     }
 

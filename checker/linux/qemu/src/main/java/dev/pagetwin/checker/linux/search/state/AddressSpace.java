@@ -96,7 +96,7 @@ public final class AddressSpace {
                 return null;
             }
             Call uncheckedSetup = memory.setup().with(Arg.UNCHECKED, true);
-            return replaying(uncheckedSetup, program(furtherCalls).calls());
+            return rebuiltWith(uncheckedSetup, program(furtherCalls).calls());
         }
         AddressSpace next =
                 new AddressSpace(kernel, mapping, program(furtherCalls).calls(), after);
@@ -117,7 +117,7 @@ public final class AddressSpace {
      * Starts again from an empty address space with the same layout, and applies another setup call and other calls.
      * Returns null as {@link #then(List)} does.
      */
-    public @Nullable AddressSpace replaying(Call setup, List<Call> others) {
+    public @Nullable AddressSpace rebuiltWith(Call setup, List<Call> others) {
         return new AddressSpace(kernel, mapping, List.of(), Memory.initial(setup)).then(others);
     }
 
@@ -157,7 +157,7 @@ public final class AddressSpace {
      * Returns a digest by which the search recognises a state that it has reached before. The digest covers the VMAs,
      * the observed pages, and the calls that have an effect which cannot be observed.
      */
-    public String key(List<PageState> pages) {
+    public String stateDigest(List<PageState> pages) {
         List<Vma> vmas = windows().sampledVmas();
         // abstracted() drops a page's place in the LRU lists, which would make too many states look different.
         List<Integer> pageHashes =

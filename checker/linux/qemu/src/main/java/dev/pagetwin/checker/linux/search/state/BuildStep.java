@@ -7,7 +7,7 @@ import java.util.Locale;
  * steps after the keyword {@code steps}. A <em>halved</em> state gives one of its values to only half of the pages.
  *
  * @param scope which pages the step acts on
- * @param move the call of an {@link Action#CALL}; otherwise {@link Move#IDLE}
+ * @param move the call of an {@link Action#CALL}; otherwise {@link Move#NO_CALL}
  */
 public record BuildStep(Scope scope, Action action, Move move) {
     /** The pages that a step acts on. */
@@ -38,6 +38,6 @@ public record BuildStep(Scope scope, Action action, Move move) {
             case "enable" -> Action.ENABLE_ORDER;
             default -> Action.CALL;
         };
-        return new BuildStep(scope, action, action == Action.CALL ? Move.parse(body) : Move.IDLE);
+        return new BuildStep(scope, action, action == Action.CALL ? Move.parse(body) : Move.NO_CALL);
     }
 }

@@ -45,7 +45,7 @@ public final class Dice {
     }
 
     /** Draws a number from 1 to {@code max}, with each power of two equally likely. */
-    public int logarithmic(int max) {
+    public int logUniformUpTo(int max) {
         return Math.min(max, (int) StrictMath.pow(max + 1, random.nextDouble()));
     }
 
@@ -69,12 +69,12 @@ public final class Dice {
     }
 
     /** Draws a seed for another generator. */
-    public long seed() {
+    public long nextSeed() {
         return random.nextLong();
     }
 
     /** Other dice, whose use does not affect these. */
     public Dice split() {
-        return new Dice(seed());
+        return new Dice(nextSeed());
     }
 }

@@ -14,11 +14,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * (small, mthp, pmd...). A {@link StartState} has one {@link Value} of each dimension. Each dimension is a section of
  * the resource {@code dimensions.txt}, whose header describes the format.
  *
- * @param ofPage whether it describes the page itself, so that triples of such values are tested, and not only pairs
+ * @param describesPage whether it describes the page itself, so that triples of such values are tested, and not only pairs
  * @param rare whether its non-default values are slow or weaken the checks, and so are used only to cover a pair
  * @param values the default first
  */
-public record Dimension(String name, boolean ofPage, boolean rare, List<Value> values) {
+public record Dimension(String name, boolean describesPage, boolean rare, List<Value> values) {
     /** All dimensions, in the order in which a program sets up their values. */
     public static final List<Dimension> ALL = DimensionParser.parse(Resource.text(Dimension.class, "dimensions.txt"));
 

@@ -19,7 +19,7 @@ import java.util.Locale;
  */
 public record Move(Call call, Part part, Destination to) {
     /** Stands for making no call. A test of this move only builds its state and reads the pages back. */
-    public static final Move IDLE = of(Call.of(CallType.SLEEP), Part.WHOLE);
+    public static final Move NO_CALL = of(Call.of(CallType.SLEEP), Part.WHOLE);
 
     /** Where a call moves pages. */
     public enum Destination {
@@ -64,12 +64,12 @@ public record Move(Call call, Part part, Destination to) {
     }
 
     /** Whether an allocation fails in the call, or its process is killed. */
-    public boolean injected() {
+    public boolean hasInjectedFailure() {
         return call.has(Arg.FAIL_NTH) || call.has(Arg.KILL);
     }
 
     /** The call as process 0 would make it. Moves that differ only in their process and pages give the same call. */
-    public Call kind() {
+    public Call callByProcessZero() {
         return call.with(Arg.MM, 0);
     }
 

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Lists every {@link Move} that the search knows, generated from the {@link CallTable}. {@link Alphabet} selects from
+ * Lists every {@link Move} that the search knows, generated from the {@link CallTable}. {@link AvailableMoves} selects from
  * this catalog the moves that are possible in one state.
  *
  * <p>Each type of call appears with its default arguments, and in <em>variants</em> that differ from these in one flag
@@ -43,7 +43,7 @@ final class MoveCatalog {
     /** All moves, beginning with those that put pages into other states. */
     static final List<Move> ALL = Stream.concat(
                     STATE_CHANGING.stream(), Stream.of(CallType.values()).flatMap(MoveCatalog::movesOfType))
-            .filter(move -> !move.equals(Move.IDLE))
+            .filter(move -> !move.equals(Move.NO_CALL))
             .toList();
 
     private MoveCatalog() {}

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 
 /**
  * Decides which moves of the {@link MoveCatalog} are possible in a state. The components are all that this depends on.
- * Many states have equal filters, so {@link Alphabet} caches the moves for each filter.
+ * Many states have equal filters, so {@link AvailableMoves} caches the moves for each filter.
  *
  * @param conditions the properties of the program, such as mapping a file, on which the {@link CallTable}'s weights of
  *     calls depend

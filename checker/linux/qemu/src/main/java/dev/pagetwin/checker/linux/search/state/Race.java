@@ -66,7 +66,7 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
      * @param resume the instructions of the second call after which the first thread continues, or 0 for no such second
      *     preemption
      */
-    public Race at(int delay, int resume) {
+    public Race withTiming(int delay, int resume) {
         List<Call> timed = new ArrayList<>(calls);
         timed.set(0, calls.get(0).with(Arg.DELAY, Math.max(0, delay)));
         timed.set(1, calls.get(1).with(Arg.RESUME, resume));
@@ -77,7 +77,7 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
      * Returns this race with {@link Arg#RESUME_FLUSH} set, so that the second call is suspended in its {@code nth} TLB
      * flush.
      */
-    public Race inFlush(int nth) {
+    public Race suspendedInFlush(int nth) {
         List<Call> timed = new ArrayList<>(calls);
         timed.set(1, calls.get(1).with(Arg.RESUME_FLUSH, nth));
         return new Race(path, timed, observation, readBack, unchecked);
@@ -88,18 +88,18 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
     }
 
     /** The number of the interrupted call, counted from 1. */
-    public int first() {
+    public int firstCallNumber() {
         return path.calls().size() + 1;
     }
 
     /** The path, the race and its observation. */
-    public Program observed() {
+    public Program programWithoutReadBack() {
         return new Program(path.setup().with(Arg.UNCHECKED, unchecked), path.calls())
                 .then(calls)
                 .then(observation);
     }
 
     public Program program() {
-        return observed().then(readBack);
+        return programWithoutReadBack().then(readBack);
     }
 }

@@ -13,7 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The state in which a test begins: one mapped folio and its surroundings. It has one value of each {@link Dimension},
  * in the order of the dimensions, and is written like {@code backing=shared,folio=pmd}, without the defaults. Not every
- * combination can be built; {@link StartStates} knows which are valid.
+ * combination can be built; {@link ValidStartStates} knows which are valid.
  *
  * <p>A state is <em>halved</em> if the dimension {@code half} names another dimension. Only one half of the pages then
  * gets that dimension's value. A <em>claim</em> is what the kernel should report about a page once a value is built;
@@ -62,7 +62,7 @@ public record StartState(List<Value> values) {
     }
 
     /** Returns the items that apply in this state. An item's guard lists the conditions under which it applies. */
-    <T> List<T> applying(List<Guarded<T>> items) {
+    <T> List<T> itemsThatApply(List<Guarded<T>> items) {
         List<T> applying = new ArrayList<>();
         for (Guarded<T> guarded : items) {
             if (guarded.guard().stream().allMatch(this::is)) {
@@ -94,7 +94,7 @@ public record StartState(List<Value> values) {
     }
 
     /** Whether this state counts as a test of a value: one of its claims applies here, or it has no claims. */
-    public boolean tests(Value value) {
+    public boolean countsAsTestOf(Value value) {
         return value.shows().isEmpty() || !claims(value).isEmpty();
     }
 
@@ -103,21 +103,21 @@ public record StartState(List<Value> values) {
      * {@code half} apply. The claims of other dimensions assume that all pages are alike.
      */
     private List<PageClaim> claims(Value value) {
-        return halvedValue() == null || value.equals(get("half")) ? applying(value.shows()) : List.of();
+        return halvedValue() == null || value.equals(get("half")) ? itemsThatApply(value.shows()) : List.of();
     }
 
     /** The values that are not the default. */
-    public List<Value> unusual() {
+    public List<Value> nonDefaultValues() {
         return values.stream()
                 .filter(value -> !DEFAULT.values.get(value.dimension()).equals(value))
                 .toList();
     }
 
-    /** Lists the {@link #unusual} values. */
+    /** Lists the {@link #nonDefaultValues} values. */
     @Override
     public String toString() {
         return equals(DEFAULT)
                 ? "default"
-                : unusual().stream().map(Value::toString).collect(Collectors.joining(","));
+                : nonDefaultValues().stream().map(Value::toString).collect(Collectors.joining(","));
     }
 }

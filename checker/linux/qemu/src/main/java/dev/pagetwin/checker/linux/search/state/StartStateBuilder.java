@@ -37,7 +37,7 @@ final class StartStateBuilder {
     AddressSpace build() {
         AddressSpace space = AddressSpace.empty(kernel, mapping).then(mmaps());
         for (Value value : start.values()) {
-            for (BuildStep step : start.applying(value.steps())) {
+            for (BuildStep step : start.itemsThatApply(value.steps())) {
                 if (space == null) {
                     return null;
                 }

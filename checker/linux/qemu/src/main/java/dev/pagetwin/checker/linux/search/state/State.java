@@ -29,23 +29,23 @@ public record State(StartState start, List<Move> moves) {
         return new State(start, Stream.concat(moves.stream(), Stream.of(move)).toList());
     }
 
-    public int depth() {
+    public int moveCount() {
         return moves.size();
     }
 
     /** The state after the first moves. */
-    public State at(int depth) {
+    public State afterFirstMoves(int depth) {
         return new State(start, moves.subList(0, depth));
     }
 
-    /** The state before the {@link #last} move. */
-    public State before() {
-        return at(depth() - 1);
+    /** The state before the {@link #lastMove} move. */
+    public State beforeLastMove() {
+        return afterFirstMoves(moveCount() - 1);
     }
 
-    /** The last move, or {@link Move#IDLE} in a start state. */
-    public Move last() {
-        return moves.isEmpty() ? Move.IDLE : moves.get(depth() - 1);
+    /** The last move, or {@link Move#NO_CALL} in a start state. */
+    public Move lastMove() {
+        return moves.isEmpty() ? Move.NO_CALL : moves.get(moveCount() - 1);
     }
 
     @Override

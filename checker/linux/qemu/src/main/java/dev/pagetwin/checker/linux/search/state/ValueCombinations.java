@@ -42,7 +42,7 @@ final class ValueCombinations {
 
     /** Whether a value's dimension describes the page itself, so that its triples are covered too. */
     private static boolean describesPage(Value value) {
-        return Dimension.ALL.get(value.dimension()).ofPage();
+        return Dimension.ALL.get(value.dimension()).describesPage();
     }
 
     /**

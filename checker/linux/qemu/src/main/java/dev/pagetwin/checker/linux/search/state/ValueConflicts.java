@@ -15,7 +15,7 @@ import java.util.Map;
 
 /**
  * Lists the reasons why a {@link Dimension.Value}, such as {@code folio=pmd}, cannot be part of a start state on one
- * kernel. {@link StartStates} uses the list to tell valid states from invalid ones. A conflict comes from one of three
+ * kernel. {@link ValidStartStates} uses the list to tell valid states from invalid ones. A conflict comes from one of three
  * places:
  *
  * <ul>

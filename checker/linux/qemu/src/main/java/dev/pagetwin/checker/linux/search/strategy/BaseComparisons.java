@@ -11,23 +11,23 @@ import java.util.Map;
  * Repeats each transition of the corpus on the patched kernel and on the base, the kernel without the patch, and
  * compares all that a process can observe. Does nothing if there is no base.
  */
-final class BaseComparisons extends VisitSource {
+final class BaseComparisons extends TransitionSource {
     /** Half the usual number, since a comparison builds its state on two kernels. */
     private static final int TRANSITIONS_PER_JOB = STATES_PER_JOB / 2;
 
     private final CorpusQueue queue;
 
-    BaseComparisons(VisitPlanner planner) {
+    BaseComparisons(TransitionPlanner planner) {
         super(planner);
         boolean hasBase = planner.corpus().kernels().hasBase();
         this.queue = CorpusQueue.once(planner.corpus(), transition -> hasBase && needsComparison(transition));
     }
 
     private static boolean needsComparison(Transition transition) {
-        return transition.plain()
-                && transition.judged()
+        return transition.hasNoInjectedFailure()
+                && transition.wasEffectChecked()
                 && transition.result() != Transition.Result.COMPARED
-                && Transition.comparable(transition.from().moves());
+                && Transition.allowComparingKernels(transition.from().moves());
     }
 
     @Override
@@ -38,7 +38,7 @@ final class BaseComparisons extends VisitSource {
     }
 
     @Override
-    public Map<String, Long> leftOut() {
-        return Map.of("comparisons with the base", queue.waiting());
+    public Map<String, Long> testsLeftOut() {
+        return Map.of("comparisons with the base", queue.waitingCount());
     }
 }

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.TryCounts;
-import dev.pagetwin.checker.linux.search.state.Alphabet;
+import dev.pagetwin.checker.linux.search.state.AvailableMoves;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.StartState;
@@ -34,8 +34,8 @@ import java.util.Set;
  *       harmless in a memfd, and lose data on a disk.
  * </ul>
  */
-final class DifferenceChains extends VisitSource {
-    /** Calls whose effect depends on the state of a page, and that {@link Alphabet#builders} lacks. */
+final class DifferenceChains extends TransitionSource {
+    /** Calls whose effect depends on the state of a page, and that {@link AvailableMoves#stateChanging} lacks. */
     private static final Set<CallType> PAGE_USING_CALLS = Set.of(CallType.READ, CallType.STG, CallType.SWAPOFF);
 
     /** The moves in one turn. The first turn of a new difference has no limit. */
@@ -57,7 +57,7 @@ final class DifferenceChains extends VisitSource {
     /** The moves of turns that have not yet been balanced by variations; see {@link #CALLS_PER_VARIATION}. */
     private int callsSinceVariations;
 
-    DifferenceChains(VisitPlanner planner) {
+    DifferenceChains(TransitionPlanner planner) {
         super(planner);
         this.differingStates = planner.corpus().differingStates();
     }
@@ -92,11 +92,11 @@ final class DifferenceChains extends VisitSource {
             TryCounts<Dimension.Value> tries = triedValues.computeIfAbsent(cause.differing(), absent -> new TryCounts<>());
             List<List<Dimension.Value>> changes = new ArrayList<>(List.of(drawDefaultValues()));
             tries.takeLeastTried(otherValues, STATES_PER_JOB - 1).forEach(value -> changes.add(List.of(value)));
-            List<Move> earlier = state.depth() == 0 ? List.of() : state.before().moves();
+            List<Move> earlier = state.moveCount() == 0 ? List.of() : state.beforeLastMove().moves();
             for (List<Dimension.Value> values : changes) {
-                StartState start = corpus.validStartStates().vary(state.start(), values);
+                StartState start = corpus.validStartStates().nearestWith(state.start(), values);
                 if (start != null) {
-                    plans.add(new TransitionPlan(new State(start, earlier), List.of(state.last()), TransitionChecks.FOLLOW));
+                    plans.add(new TransitionPlan(new State(start, earlier), List.of(state.lastMove()), TransitionChecks.FOLLOW));
                 }
             }
         }
@@ -124,13 +124,13 @@ final class DifferenceChains extends VisitSource {
      * difference before, the moves that change pages, and all moves.
      */
     private List<Move> chooseUnplannedMoves(DifferingState candidate, Set<Move> planned) {
-        Alphabet available = planner.alphabet(candidate.state());
+        AvailableMoves available = planner.availableMoves(candidate.state());
         List<Move> changing = movesChangingPages(available, candidate.state());
-        if (planned.isEmpty() && candidate.isFirst()) {
+        if (planned.isEmpty() && candidate.isNewDifference()) {
             return changing;
         }
         List<Move> dependingOnDifference = dice.shuffled(available.all());
-        dependingOnDifference.retainAll(differingStates.actingOn(candidate.differing()));
+        dependingOnDifference.retainAll(differingStates.movesThatChanged(candidate.differing()));
         for (List<Move> moves : List.of(dependingOnDifference, changing, planner.shuffleAndThinOut(available.all()))) {
             List<Move> untried =
                     moves.stream().filter(move -> !planned.contains(move)).toList();
@@ -142,8 +142,8 @@ final class DifferenceChains extends VisitSource {
     }
 
     /** Returns the moves that change or use the state of pages. The last move of {@code state} is included too. */
-    private static List<Move> movesChangingPages(Alphabet available, State state) {
-        List<Move> moves = new ArrayList<>(available.builders());
+    private static List<Move> movesChangingPages(AvailableMoves available, State state) {
+        List<Move> moves = new ArrayList<>(available.stateChanging());
         record CallByProcess(CallType type, int mm) {}
 
         // Each process gets the first move of each type, which is the call with default arguments.
@@ -151,7 +151,7 @@ final class DifferenceChains extends VisitSource {
         for (Move move : available.all()) {
             boolean isFirstUse = PAGE_USING_CALLS.contains(move.type())
                     && added.add(new CallByProcess(move.type(), move.call().mm()));
-            if (isFirstUse || move.equals(state.last())) {
+            if (isFirstUse || move.equals(state.lastMove())) {
                 moves.add(move);
             }
         }
@@ -176,7 +176,7 @@ final class DifferenceChains extends VisitSource {
     }
 
     @Override
-    public Map<String, Long> leftOut() {
-        return Map.of("states that differ from the base, and were not followed", differingStates.unfollowed());
+    public Map<String, Long> testsLeftOut() {
+        return Map.of("states that differ from the base, and were not followed", differingStates.unfollowedCount());
     }
 }

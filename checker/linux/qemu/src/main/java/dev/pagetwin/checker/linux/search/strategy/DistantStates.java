@@ -25,7 +25,7 @@ import java.util.Map;
  *       patch or the corpus is empty.
  * </ul>
  */
-final class DistantStates extends VisitSource {
+final class DistantStates extends TransitionSource {
     private static final int VALUES_CHANGED = 12;
 
     private final List<StartState> coveringStarts;
@@ -34,32 +34,32 @@ final class DistantStates extends VisitSource {
     private final Map<Integer, TryCounts<Dimension.Value>> triedValuesByPath = new HashMap<>();
     private int startsUsed;
 
-    DistantStates(VisitPlanner planner, List<StartState> coveringStarts) {
+    DistantStates(TransitionPlanner planner, List<StartState> coveringStarts) {
         this(planner, coveringStarts, /* endsAtPatch= */ false);
     }
 
-    private DistantStates(VisitPlanner planner, List<StartState> coveringStarts, boolean endsAtPatch) {
+    private DistantStates(TransitionPlanner planner, List<StartState> coveringStarts, boolean endsAtPatch) {
         super(planner);
         this.coveringStarts = coveringStarts;
         this.endsAtPatch = endsAtPatch;
-        this.queue = CorpusQueue.repeating(planner.corpus(), Transition::plain);
+        this.queue = CorpusQueue.repeating(planner.corpus(), Transition::hasNoInjectedFailure);
     }
 
     /**
      * A source that ends once a call has run the patch. Other strategies need such a call, and the index may have none.
      */
-    static DistantStates untilPatchRuns(VisitPlanner planner, List<StartState> coveringStarts) {
+    static DistantStates untilPatchRuns(TransitionPlanner planner, List<StartState> coveringStarts) {
         return new DistantStates(planner, coveringStarts, /* endsAtPatch= */ true);
     }
 
     @Override
     List<TransitionPlan> plans() {
-        if (endsAtPatch && corpus.plainCallRanPatch()) {
+        if (endsAtPatch && corpus.hasRunPatchWithoutInjection()) {
             return List.of();
         }
         boolean undirected =
-                !corpus.kernels().hasChangedCode() || corpus.entries().isEmpty();
-        if (undirected || dice.oneIn(corpus.maxUsefulDistance() == Distance.FAR ? 2 : 10)) {
+                !corpus.kernels().hasChangedCode() || corpus.novelTransitions().isEmpty();
+        if (undirected || dice.oneIn(corpus.maxUsefulDistance() == Distance.ELSEWHERE ? 2 : 10)) {
             return List.of(anyCallsIn(new State(nextStart())));
         }
         List<TransitionPlan> plans = new ArrayList<>();
@@ -71,7 +71,7 @@ final class DistantStates extends VisitSource {
     }
 
     private TransitionPlan anyCallsIn(State state) {
-        List<Move> moves = new ArrayList<>(List.of(Move.IDLE));
+        List<Move> moves = new ArrayList<>(List.of(Move.NO_CALL));
         moves.addAll(planner.leastTriedMoves(state, move -> true, MANY_CALLS));
         return planner.plan(state, moves, TransitionChecks.DIRECTED);
     }

@@ -19,7 +19,7 @@ final class ErrorPathLeakChecks implements Source {
 
     ErrorPathLeakChecks(Corpus corpus) {
         this.kernel = corpus.kernels().features();
-        this.queue = CorpusQueue.once(corpus, transition -> transition.move().injected() && transition.judged());
+        this.queue = CorpusQueue.once(corpus, transition -> transition.move().hasInjectedFailure() && transition.wasEffectChecked());
     }
 
     /**
@@ -32,7 +32,7 @@ final class ErrorPathLeakChecks implements Source {
     }
 
     @Override
-    public Map<String, Long> leftOut() {
-        return Map.of("leak checks of error paths", queue.waiting());
+    public Map<String, Long> testsLeftOut() {
+        return Map.of("leak checks of error paths", queue.waitingCount());
     }
 }

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.search.strategy;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.search.state.Alphabet;
+import dev.pagetwin.checker.linux.search.state.AvailableMoves;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
@@ -18,11 +18,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The breadth-first search of {@code explore}. In each state it makes all {@link Alphabet}. The states
- * after the {@link Alphabet#builders} join the frontier, unless an equal state was reached before. A test has at most
+ * The breadth-first search of {@code explore}. In each state it makes all {@link AvailableMoves}. The states
+ * after the {@link AvailableMoves#stateChanging} join the frontier, unless an equal state was reached before. A test has at most
  * {@code depth} moves.
  */
-final class EveryCall extends VisitSource {
+final class EveryCall extends TransitionSource {
     /** States with the same start and the same {@link JobResult.TestedTransition#key} count as one. */
     private record StateKey(StartState start, String observed) {}
 
@@ -30,7 +30,7 @@ final class EveryCall extends VisitSource {
     private final Deque<State> frontier;
     private final Set<StateKey> reached = new HashSet<>();
 
-    EveryCall(VisitPlanner planner, List<StartState> starts, int depth) {
+    EveryCall(TransitionPlanner planner, List<StartState> starts, int depth) {
         super(planner);
         this.depth = depth;
         this.frontier = new ArrayDeque<>(starts.stream().map(State::new).toList());
@@ -42,14 +42,14 @@ final class EveryCall extends VisitSource {
         if (state == null) {
             return List.of();
         }
-        Alphabet alphabet = planner.alphabet(state);
+        AvailableMoves alphabet = planner.availableMoves(state);
         // Only a full comparison gives the key of the state that a move leads to.
         List<Move> movesNeedingKey = new ArrayList<>();
-        if (state.depth() == 0) {
-            movesNeedingKey.add(Move.IDLE);
+        if (state.moveCount() == 0) {
+            movesNeedingKey.add(Move.NO_CALL);
         }
-        if (state.depth() < depth - 1) {
-            movesNeedingKey.addAll(alphabet.builders());
+        if (state.moveCount() < depth - 1) {
+            movesNeedingKey.addAll(alphabet.stateChanging());
         }
         List<Move> otherMoves = new ArrayList<>(alphabet.all());
         otherMoves.removeAll(movesNeedingKey);
@@ -83,13 +83,13 @@ final class EveryCall extends VisitSource {
      */
     private boolean buildsState(Transition transition) {
         return !transition.failed()
-                && transition.after().depth() < depth
-                && (transition.idle()
-                        || planner.alphabet(transition.from()).builders().contains(transition.move()));
+                && transition.after().moveCount() < depth
+                && (transition.hasNoCall()
+                        || planner.availableMoves(transition.from()).stateChanging().contains(transition.move()));
     }
 
     @Override
-    public Map<String, Long> leftOut() {
+    public Map<String, Long> testsLeftOut() {
         return Map.of("states", (long) frontier.size());
     }
 }

@@ -52,7 +52,7 @@ record FailureSweep(State from, Move move, long randomSeed, TransitionChecks che
     private void failEachInTurn(Worker worker, TransitionTester tester) {
         int alreadyFailed = move.call().get(Arg.FAIL_NTH);
         int lastNth = alreadyFailed + MAX_FAILURES_PER_SWEEP;
-        for (int nth = alreadyFailed + 1; nth <= lastNth && !worker.hasSpent(SWEEP_STEPS); nth++) {
+        for (int nth = alreadyFailed + 1; nth <= lastNth && !worker.hasSpentOrMustStop(SWEEP_STEPS); nth++) {
             // The outcome is null once the call has nothing left to fail.
             Outcome outcome = tester.test(move.with(Arg.FAIL_NTH, nth), checks);
             if (outcome != null) {
@@ -74,7 +74,7 @@ record FailureSweep(State from, Move move, long randomSeed, TransitionChecks che
             // The call does not return, so there is no moment to draw.
             return;
         }
-        for (int i = 0; i < KILLS_PER_SWEEP && !worker.hasSpent(SearchBudget.STEPS_PER_JOB); i++) {
+        for (int i = 0; i < KILLS_PER_SWEEP && !worker.hasSpentOrMustStop(SearchBudget.STEPS_PER_JOB); i++) {
             // The delay is the number of instructions after which the signal is sent.
             Outcome outcome = tester.test(move.with(Arg.DELAY, profile.draw(dice)), checks);
             if (outcome != null) {

@@ -78,7 +78,7 @@ public final class FaultInjection implements Source {
         this.corpus = corpus;
         this.dice = dice;
         this.seeds = seeds.stream()
-                .filter(seed -> seed.last().injected())
+                .filter(seed -> seed.lastMove().hasInjectedFailure())
                 .map(FaultInjection::withoutChosenFailure)
                 .distinct()
                 .collect(Collectors.toCollection(ArrayDeque::new));
@@ -88,7 +88,7 @@ public final class FaultInjection implements Source {
 
     /** Returns a seed whose last move no longer says which allocation fails, or when the process is killed. */
     private static State withoutChosenFailure(State seed) {
-        return seed.before().then(seed.last().with(Arg.FAIL_NTH, 0).with(Arg.DELAY, 0));
+        return seed.beforeLastMove().then(seed.lastMove().with(Arg.FAIL_NTH, 0).with(Arg.DELAY, 0));
     }
 
     /**
@@ -111,9 +111,9 @@ public final class FaultInjection implements Source {
         CorpusQueue.Turn next = triesCorpus ? corpusCalls.nextTurn() : null;
         if (next == null) {
             State seed = seeds.poll();
-            return seed == null ? null : sweep(seed.before(), seed.last());
+            return seed == null ? null : sweep(seed.beforeLastMove(), seed.lastMove());
         }
-        Injection injection = Injection.values()[next.earlier()];
+        Injection injection = Injection.values()[next.earlierTurns()];
         return sweep(next.transition(), injection);
     }
 
@@ -123,7 +123,7 @@ public final class FaultInjection implements Source {
         // Look for a start state like this one, with the same folio, but whose I/O can be made to fail.
         List<Dimension.Value> wanted =
                 List.of(Dimension.value("io=fallible"), from.start().get("folio"));
-        StartState fallible = corpus.validStartStates().vary(from.start(), wanted);
+        StartState fallible = corpus.validStartStates().nearestWith(from.start(), wanted);
         return switch (injection) {
             case ALLOCATION_OR_IO -> sweep(fallible == null ? from : new State(fallible, from.moves()), move);
             // The fork leaves a process alive that can read the pages back.
@@ -135,8 +135,8 @@ public final class FaultInjection implements Source {
     private Job sweep(State from, Move move) {
         // Normally the pages are read back after each call. A search that only builds an index uses the cheapest
         // checks.
-        TransitionChecks checks = corpus.indexing() ? TransitionChecks.DIRECTED : TransitionChecks.READ_BACK;
-        return new FailureSweep(from, move, dice.seed(), checks);
+        TransitionChecks checks = corpus.buildsIndex() ? TransitionChecks.DIRECTED : TransitionChecks.READ_BACK;
+        return new FailureSweep(from, move, dice.nextSeed(), checks);
     }
 
     /** Counts the failures that a sweep has injected. If the sweep was capped, may queue a job that continues it. */
@@ -177,15 +177,15 @@ public final class FaultInjection implements Source {
      * average so far.
      */
     @Override
-    public long possible() {
-        long waitingCalls = corpusCalls.waiting() + seeds.size();
+    public long possibleTests() {
+        long waitingCalls = corpusCalls.waitingCount() + seeds.size();
         return injectedFailures + waitingCalls * injectedFailures / Math.max(1, finishedSweeps);
     }
 
     @Override
-    public Map<String, Long> leftOut() {
+    public Map<String, Long> testsLeftOut() {
         return Map.of(
                 "calls with further failures to inject",
-                cappedSweeps + continuations.size() + corpusCalls.waiting() + seeds.size());
+                cappedSweeps + continuations.size() + corpusCalls.waitingCount() + seeds.size());
     }
 }

@@ -81,7 +81,7 @@ final class FlushRaces implements Source {
             }
         }
         states.add(transition.from());
-        return new InFlush(states, transition.move(), planner.dice().seed());
+        return new InFlush(states, transition.move(), planner.dice().nextSeed());
     }
 
     @Override
@@ -110,9 +110,9 @@ final class FlushRaces implements Source {
 
         /** Returns false, and runs no schedule, if the race is impossible or misses the patch. */
         private boolean tryRace(Worker worker, State state, AddressSpace space, Move variant) {
-            Call testedCall = RaceRunner.forThread(space.place(variant), /* thread= */ 0);
+            Call testedCall = RaceRunner.adaptToThread(space.place(variant), /* thread= */ 0);
             Call partnerCall =
-                    RaceRunner.forThread(space.place(partner().with(Arg.MM, testedCall.mm())), /* thread= */ 1);
+                    RaceRunner.adaptToThread(space.place(partner().with(Arg.MM, testedCall.mm())), /* thread= */ 1);
             Race race = Race.of(space, CPUS, List.of(testedCall, partnerCall));
             if (race == null) {
                 return false;
@@ -138,14 +138,14 @@ final class FlushRaces implements Source {
         private void runSchedules(Worker worker, State state, Race race, @Nullable Race swapped, Profile profile) {
             Dice dice = new Dice(seed);
             RaceRunner runner = new RaceRunner(worker, state, dice);
-            for (int i = 0; i < SCHEDULES && !worker.hasSpent(RaceRunner.JOB_STEPS); i++) {
+            for (int i = 0; i < SCHEDULES && !worker.hasSpentOrMustStop(RaceRunner.JOB_STEPS); i++) {
                 // An interrupt arrives later than its delay, so the latency is subtracted.
                 Race timed = i == SWAPPED_SCHEDULE && swapped != null
                         ? swapped
-                        : race.at(profile.drawBeforePatch(dice) - worker.latency(CPUS), /* resume= */ 0);
+                        : race.withTiming(profile.drawBeforePatch(dice) - worker.interruptLatency(CPUS), /* resume= */ 0);
                 int nthFlush = dice.of(1, 1, 1, 1, 2, 3, 4);
                 worker.count(Counter.IN_FLUSH, 1);
-                if (!runner.run(timed.inFlush(nthFlush), profile)) {
+                if (!runner.run(timed.suspendedInFlush(nthFlush), profile)) {
                     return;
                 }
             }

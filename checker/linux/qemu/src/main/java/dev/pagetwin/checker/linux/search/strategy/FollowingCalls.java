@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.search.strategy;
 import dev.pagetwin.checker.linux.search.CorpusQueue;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.TryCounts;
-import dev.pagetwin.checker.linux.search.state.Alphabet;
+import dev.pagetwin.checker.linux.search.state.AvailableMoves;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
@@ -22,13 +22,13 @@ import java.util.Set;
  * first makes similar calls instead of the transition's call. The second makes further calls after it, since a wrong
  * state may do harm only later.
  */
-final class FollowingCalls extends VisitSource {
+final class FollowingCalls extends TransitionSource {
     private final CorpusQueue queue;
     private final Map<Integer, TryCounts<Move>> triedStateChangesByPath = new HashMap<>();
 
-    FollowingCalls(VisitPlanner planner) {
+    FollowingCalls(TransitionPlanner planner) {
         super(planner);
-        this.queue = CorpusQueue.repeating(planner.corpus(), Transition::plain);
+        this.queue = CorpusQueue.repeating(planner.corpus(), Transition::hasNoInjectedFailure);
     }
 
     @Override
@@ -46,7 +46,7 @@ final class FollowingCalls extends VisitSource {
     /** Returns other moves with the same type of call. */
     private List<Move> similarMoves(Transition transition) {
         List<Move> offered =
-                planner.shuffleAndThinOut(planner.alphabet(transition.from()).all());
+                planner.shuffleAndThinOut(planner.availableMoves(transition.from()).all());
         if (transition.hasCall()) {
             return offered.stream()
                     .filter(move -> move.type() == transition.move().type())
@@ -72,12 +72,12 @@ final class FollowingCalls extends VisitSource {
      */
     private TransitionPlan callsAfter(Transition transition) {
         State after = transition.after();
-        Alphabet alphabet = planner.alphabet(after);
+        AvailableMoves alphabet = planner.availableMoves(after);
         TryCounts<Move> tries =
                 triedStateChangesByPath.computeIfAbsent(transition.reach().path(), absent -> new TryCounts<>());
         List<Move> moves = new ArrayList<>(List.of(transition.move()));
         moves.addAll(planner.movesReachingPatch(after, SEVERAL_CALLS));
-        moves.addAll(tries.takeLeastTried(planner.shuffleAndThinOut(alphabet.builders()), SEVERAL_CALLS));
+        moves.addAll(tries.takeLeastTried(planner.shuffleAndThinOut(alphabet.stateChanging()), SEVERAL_CALLS));
         moves.addAll(planner.shuffleAndThinOut(alphabet.all(), MANY_CALLS));
         return planner.plan(after, moves, transition.ranPatch() ? TransitionChecks.READ_BACK : TransitionChecks.DIRECTED);
     }

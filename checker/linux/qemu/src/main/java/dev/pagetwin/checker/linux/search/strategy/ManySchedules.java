@@ -30,7 +30,7 @@ final class ManySchedules implements Source {
      * As a partner, this stands for the last call that built the state. That call is then interrupted, and the tested
      * call runs while the state is only half built.
      */
-    private static final Move LAST_CALL_OF_STATE = Move.IDLE;
+    private static final Move LAST_CALL_OF_STATE = Move.NO_CALL;
 
     private final RacePlanner planner;
     private final CorpusQueue queue;
@@ -55,9 +55,9 @@ final class ManySchedules implements Source {
         partners.add(transition.move());
         partners.add(dice.oneIn(3) ? transition.move() : LAST_CALL_OF_STATE);
         jobs++;
-        int cpus = SearchBudget.cpus(jobs, planner.corpus().kernels().features());
+        int cpus = SearchBudget.cpusForJob(jobs, planner.corpus().kernels().features());
         // A job in a costly state ends before its last partner, so their order is random.
-        return new Sample(transition.from(), transition.move(), dice.shuffled(partners), cpus, dice.seed());
+        return new Sample(transition.from(), transition.move(), dice.shuffled(partners), cpus, dice.nextSeed());
     }
 
     @Override
@@ -67,7 +67,7 @@ final class ManySchedules implements Source {
     }
 
     @Override
-    public long possible() {
+    public long possibleTests() {
         return possibleSchedules;
     }
 
@@ -82,7 +82,7 @@ final class ManySchedules implements Source {
             Dice dice = new Dice(seed);
             RaceRunner runner = new RaceRunner(worker, from, dice);
             for (Move partner : partners) {
-                for (int i = 0; i < SCHEDULES_PER_PARTNER && !worker.hasSpent(RaceRunner.JOB_STEPS); i++) {
+                for (int i = 0; i < SCHEDULES_PER_PARTNER && !worker.hasSpentOrMustStop(RaceRunner.JOB_STEPS); i++) {
                     Race race = drawRace(space, partner, dice);
                     // A failure ends the job, since a bug that the unpatched kernel has too would fail in many
                     // schedules.
@@ -99,15 +99,15 @@ final class ManySchedules implements Source {
          */
         private @Nullable Race drawRace(AddressSpace space, Move partner, Dice dice) {
             List<Call> stateCalls = space.program().calls();
-            Call testedCall = RaceRunner.forThread(space.place(move), /* thread= */ 0);
-            Call previousCall = RaceRunner.forThread(stateCalls.get(stateCalls.size() - 1), /* thread= */ 1);
+            Call testedCall = RaceRunner.adaptToThread(space.place(move), /* thread= */ 0);
+            Call previousCall = RaceRunner.adaptToThread(stateCalls.get(stateCalls.size() - 1), /* thread= */ 1);
             if (partner.equals(LAST_CALL_OF_STATE)) {
-                AddressSpace earlier = space.replaying(space.program().setup(), stateCalls.subList(0, stateCalls.size() - 1));
+                AddressSpace earlier = space.rebuiltWith(space.program().setup(), stateCalls.subList(0, stateCalls.size() - 1));
                 if (earlier != null) {
                     return Race.of(earlier, cpus, List.of(previousCall, testedCall));
                 }
             }
-            Call partnerCall = RaceRunner.forThread(space.place(partner), /* thread= */ 1);
+            Call partnerCall = RaceRunner.adaptToThread(space.place(partner), /* thread= */ 1);
             if (dice.oneIn(3)) {
                 return Race.of(space, cpus, List.of(partnerCall, testedCall));
             }

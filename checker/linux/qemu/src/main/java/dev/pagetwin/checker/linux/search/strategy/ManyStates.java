@@ -103,13 +103,13 @@ final class ManyStates implements Source {
             targets.add(takeTurn(leastLoaded));
         }
         int cpus = planner.mayUseTwoCpus() ? 2 : 1;
-        return new Batch(targets, cpus, dice.seed());
+        return new Batch(targets, cpus, dice.nextSeed());
     }
 
     /** Sorts the new transitions of the corpus that are worth racing into their groups. */
     private void groupNewTransitions() {
-        while (transitionsSeen < corpus.entries().size()) {
-            Corpus.Entry novel = corpus.entries().get(transitionsSeen++);
+        while (transitionsSeen < corpus.novelTransitions().size()) {
+            Corpus.NovelTransition novel = corpus.novelTransitions().get(transitionsSeen++);
             if (RacePlanner.mayRace(novel.transition())) {
                 GroupKey key = new GroupKey(CallOnFolio.of(novel.transition()), novel.distance());
                 groups.computeIfAbsent(key, absent -> new Group(novel.distance()))
@@ -126,7 +126,7 @@ final class ManyStates implements Source {
         // better, because one unusual value can hide a bug that another value would show.
         Transition first = dice.of(group.transitions);
         Transition second = dice.of(group.transitions);
-        Transition transition = first.size() <= second.size() ? first : second;
+        Transition transition = first.complexity() <= second.complexity() ? first : second;
         State state =
                 new State(changeOneDimension(transition), transition.from().moves());
         return new Target(state, transition.move(), dice.shuffled(planner.partners(this, transition, state)));
@@ -146,7 +146,7 @@ final class ManyStates implements Source {
         candidates.removeIf(value -> !dice.withProbability(corpus.chanceToKeepPath(transition, value)));
         while (!candidates.isEmpty()) {
             Dimension.Value value = triedValues.takeLeastTried(candidates, 1).get(0);
-            StartState varied = corpus.validStartStates().vary(start, List.of(call.backing(), call.folio(), value));
+            StartState varied = corpus.validStartStates().nearestWith(start, List.of(call.backing(), call.folio(), value));
             if (varied != null) {
                 return varied;
             }
@@ -162,7 +162,7 @@ final class ManyStates implements Source {
     }
 
     @Override
-    public long possible() {
+    public long possibleTests() {
         return possible;
     }
 
@@ -190,12 +190,12 @@ final class ManyStates implements Source {
         private void raceIn(AddressSpace space, Target target, Worker worker, Dice dice) {
             long limit = worker.steps() + SearchBudget.STEPS_PER_JOB;
             RaceRunner runner = new RaceRunner(worker, target.state, dice);
-            Call testedCall = RaceRunner.forThread(space.place(target.move), /* thread= */ 0);
+            Call testedCall = RaceRunner.adaptToThread(space.place(target.move), /* thread= */ 0);
             for (Move partner : target.partners) {
-                if (worker.hasSpent(limit)) {
+                if (worker.hasSpentOrMustStop(limit)) {
                     return;
                 }
-                Call partnerCall = RaceRunner.forThread(space.place(partner), /* thread= */ 1);
+                Call partnerCall = RaceRunner.adaptToThread(space.place(partner), /* thread= */ 1);
                 boolean partnerGoesFirst = dice.oneIn(3);
                 List<Call> calls =
                         partnerGoesFirst ? List.of(partnerCall, testedCall) : List.of(testedCall, partnerCall);

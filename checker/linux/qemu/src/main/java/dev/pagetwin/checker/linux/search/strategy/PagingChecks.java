@@ -27,7 +27,7 @@ final class PagingChecks implements Source {
         this.kernel = corpus.kernels().features();
         this.queue = CorpusQueue.once(
                 corpus,
-                transition -> transition.plain() && transition.judged() && PagingRules.canJudge(transition.program()));
+                transition -> transition.hasNoInjectedFailure() && transition.wasEffectChecked() && PagingRules.canJudge(transition.program()));
     }
 
     @Override
@@ -45,7 +45,7 @@ final class PagingChecks implements Source {
     }
 
     @Override
-    public Map<String, Long> leftOut() {
-        return Map.of("transitions not held to the rules on reclaim and mlock", queue.waiting());
+    public Map<String, Long> testsLeftOut() {
+        return Map.of("transitions not held to the rules on reclaim and mlock", queue.waitingCount());
     }
 }

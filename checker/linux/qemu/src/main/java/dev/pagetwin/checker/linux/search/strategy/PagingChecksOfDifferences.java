@@ -37,8 +37,8 @@ final class PagingChecksOfDifferences implements Source {
             if (state == null) {
                 break;
             }
-            State from = state.depth() == 0 ? state : state.before();
-            programs.addAll(PagingJob.programsFor(kernel, from, state.last()));
+            State from = state.moveCount() == 0 ? state : state.beforeLastMove();
+            programs.addAll(PagingJob.programsFor(kernel, from, state.lastMove()));
         }
         return programs.isEmpty() ? null : new PagingJob(programs);
     }
@@ -49,9 +49,9 @@ final class PagingChecksOfDifferences implements Source {
     }
 
     @Override
-    public Map<String, Long> leftOut() {
+    public Map<String, Long> testsLeftOut() {
         return Map.of(
                 "states that differ from the base, and were not held to the rules on reclaim and mlock",
-                differingStates.waitingForPagingRules());
+                differingStates.countWaitingForPagingRules());
     }
 }

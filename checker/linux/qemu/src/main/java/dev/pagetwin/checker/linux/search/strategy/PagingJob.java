@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.PagingRules;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.Job;
-import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.MeteredKernel;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.checker.linux.search.state.Move;
@@ -83,15 +83,15 @@ record PagingJob(List<Program> programs) implements Job {
         for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {
             Outcome ours = worker.runWhole(programs.get(i));
             Failure failure = ours.failure();
-            Subject base = worker.base();
+            MeteredKernel base = worker.base();
             worker.count(Counter.CHECKED_FOR_PAGING, ours.abandoned() == null ? 1 : 0);
             if (base == null || failure == null || !failure.isRelativeToBase()) {
-                worker.report(/* earlier= */ List.of(), ours, /* theirs= */ null);
+                worker.reportFailures(/* earlier= */ List.of(), ours, /* theirs= */ null);
                 continue;
             }
             Outcome theirs = base.runner().run(ours.program());
             worker.count(Counter.PAGING_BROKEN_ON_BASE, theirs.completed() ? 0 : 1);
-            worker.compare(ours, theirs);
+            worker.checkForRegression(ours, theirs);
         }
     }
 }

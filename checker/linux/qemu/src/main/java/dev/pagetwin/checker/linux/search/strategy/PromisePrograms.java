@@ -12,7 +12,7 @@ import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.LeakCheck;
 import dev.pagetwin.checker.linux.search.Source;
-import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.MeteredKernel;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -47,7 +47,7 @@ final class PromisePrograms implements Source {
     }
 
     @Override
-    public Map<String, Long> leftOut() {
+    public Map<String, Long> testsLeftOut() {
         return Map.of("promises of the ABI that the search did not get to", (long) waiting.size());
     }
 
@@ -66,7 +66,7 @@ final class PromisePrograms implements Source {
         private static void run(Worker worker, Promise promise, Program written) {
             Capabilities kernel = worker.kernels().features();
             Program program = new Program(written.setup().with(Arg.SWAP, kernel.anySwapDevice()), written.calls());
-            Subject base = promise.needsBase() ? worker.base() : null;
+            MeteredKernel base = promise.needsBase() ? worker.base() : null;
             // SlowPaths runs the programs that need a larger guest.
             boolean needsLargerGuest = program.uses(Arg.RAM);
             boolean lacksBase = promise.needsBase() && base == null;
@@ -89,7 +89,7 @@ final class PromisePrograms implements Source {
             boolean hasCallToRefuse =
                     program.calls().stream().anyMatch(call -> call.type().refusal());
             if (hasCallToRefuse && worker.kernels().patch().isRunBy(outcome.trace().code())) {
-                LeakCheck.test(worker, List.of(program));
+                LeakCheck.runAndCheck(worker, List.of(program));
             }
             worker.count(CounterGroup.PROMISE, promise.name(), outcome.judged());
             worker.count(
@@ -103,7 +103,7 @@ final class PromisePrograms implements Source {
          * that promise. A program that was written for one promise can break a different promise.
          */
         private static void report(Worker worker, Outcome outcome) {
-            worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
+            worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
             Failure failure = outcome.failure();
             if (failure != null && failure.kind() == Failure.Kind.BROKEN_PROMISE) {
                 worker.count(CounterGroup.BROKEN_PROMISE, failure.subject(), 1);
@@ -119,7 +119,7 @@ final class PromisePrograms implements Source {
             // If the base also refuses the untagged address, the call is new in the patch, which is no regression.
             boolean newCall = differs && !Regression.allCallsSucceed(base.run(TaggedCalls.untagged(patched.program())));
             if (!newCall) {
-                worker.compare(patched, unpatched);
+                worker.checkForRegression(patched, unpatched);
             }
         }
     }

@@ -31,7 +31,7 @@ final class QueuedJobs implements Source {
     }
 
     @Override
-    public Map<String, Long> leftOut() {
+    public Map<String, Long> testsLeftOut() {
         return Map.of(description, (long) jobs.size());
     }
 }

@@ -64,7 +64,7 @@ final class RaceLeakChecks {
     /** Takes the schedules that have passed in one job, and queues leak checks for those that did something new. */
     void queueChecksFor(List<Schedule> schedules) {
         learnFromCallsWithoutRace();
-        knownCode.or(corpus.ranByCalls());
+        knownCode.or(corpus.codeRunByTransitions());
         for (Schedule schedule : schedules) {
             boolean ranNewPartOfPatch = knownSites.addAll(schedule.reach().sites());
             boolean ranNewInstruction = schedule.code().addTo(knownCode);
@@ -77,9 +77,9 @@ final class RaceLeakChecks {
      * without a race, so a schedule that only repeats them is not new.
      */
     private void learnFromCallsWithoutRace() {
-        while (transitionsSeen < corpus.entries().size()) {
-            Transition transition = corpus.entries().get(transitionsSeen++).transition();
-            if (transition.plain()) {
+        while (transitionsSeen < corpus.novelTransitions().size()) {
+            Transition transition = corpus.novelTransitions().get(transitionsSeen++).transition();
+            if (transition.hasNoInjectedFailure()) {
                 knownContexts.add(new ContextOnGuest(transition.reach().context(), /* cpus= */ 1));
                 knownSites.addAll(transition.reach().sites());
             }

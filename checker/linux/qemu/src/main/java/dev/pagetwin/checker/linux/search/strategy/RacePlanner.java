@@ -11,7 +11,7 @@ import dev.pagetwin.checker.linux.search.JobResult.Schedule;
 import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.TryCounts;
-import dev.pagetwin.checker.linux.search.state.Alphabet;
+import dev.pagetwin.checker.linux.search.state.AvailableMoves;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.State;
@@ -102,7 +102,7 @@ final class RacePlanner {
     }
 
     private static boolean mayRace(Move move) {
-        return !move.injected() && !move.has(CallRow.Flag.RARE);
+        return !move.hasInjectedFailure() && !move.has(CallRow.Flag.RARE);
     }
 
     /**
@@ -135,7 +135,7 @@ final class RacePlanner {
         Part samePart = namesNoSinglePart ? Part.HEAD : tested.part();
         List<Move> moves = new ArrayList<>();
         List<Move> possibleMoves =
-                Alphabet.of(corpus.kernels().features(), state).all();
+                AvailableMoves.of(corpus.kernels().features(), state).all();
         for (Move move : dice.shuffled(possibleMoves)) {
             boolean isSystemCallOnWholeFolio = move.part() == Part.WHOLE && !move.type().access();
             boolean overlaps = move.part() == samePart || isSystemCallOnWholeFolio;
@@ -153,7 +153,7 @@ final class RacePlanner {
         return switch (role) {
             case CONTENDS_FOR_PAGES -> move.has(CallRow.Flag.CONTENDS);
             case REMOVES_PAGES_WITHOUT_MMAP_LOCK -> WITHOUT_MMAP_LOCK.contains(move.type());
-            case RUNS_PATCH -> corpus.distance(move) == Distance.HIT;
+            case RUNS_PATCH -> corpus.nearestDistanceOf(move) == Distance.AT_PATCH;
             case CHANGES_PAGES ->
                 move.has(CallRow.Flag.DESTRUCTIVE)
                         || !CallTable.row(move.type()).family().isEmpty();

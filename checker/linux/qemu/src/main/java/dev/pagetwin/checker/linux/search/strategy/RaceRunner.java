@@ -36,7 +36,7 @@ record RaceRunner(Worker worker, State state, Dice dice) {
      * instruction. So an access is cut to one granule, the 16 bytes that share a tag, and the two threads get different
      * granules.
      */
-    static Call forThread(Call call, int thread) {
+    static Call adaptToThread(Call call, int thread) {
         if (call.type() == CallType.RECLAIM) {
             return call.with(Arg.WAIT, RECLAIM_MICROSECONDS);
         }
@@ -55,7 +55,7 @@ record RaceRunner(Worker worker, State state, Dice dice) {
      */
     boolean runRandomSchedule(Race race) {
         // An interrupt arrives this many instructions later than requested, so it is subtracted from each moment.
-        int latency = worker.latency(race.cpus());
+        int latency = worker.interruptLatency(race.cpus());
         Profile first = worker.profile(race.path(), race.calls().get(0));
         int delay = first == null ? 0 : first.draw(dice) - latency;
         // The moment at which the second call is interrupted; 0 means that it is not.
@@ -66,7 +66,7 @@ record RaceRunner(Worker worker, State state, Dice dice) {
                 resume = Math.max(1, second.draw(dice) - latency);
             }
         }
-        return run(race.at(delay, resume), first);
+        return run(race.withTiming(delay, resume), first);
     }
 
     /**
@@ -76,14 +76,14 @@ record RaceRunner(Worker worker, State state, Dice dice) {
      */
     boolean run(Race race, @Nullable Profile interrupted) {
         Outcome outcome = worker.tested().run(race.path(), race.program());
-        worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
+        worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
         worker.count(Counter.SCHEDULES, 1);
         worker.count(CounterGroup.RACING, race.calls().get(1).type().text(), 1);
         if (race.cpus() > 1) {
             worker.count(Counter.ON_TWO_CPUS, 1);
         }
-        Trace.Completion first = outcome.trace().completion(race.first());
-        Trace.Completion second = outcome.trace().completion(race.first() + 1);
+        Trace.Completion first = outcome.trace().completion(race.firstCallNumber());
+        Trace.Completion second = outcome.trace().completion(race.firstCallNumber() + 1);
         // "Paused" means that the program has run to its end.
         if (outcome.paused() && first != null && second != null && interrupted != null) {
             countOverlap(race, first, second);
@@ -102,10 +102,10 @@ record RaceRunner(Worker worker, State state, Dice dice) {
     }
 
     private void addSchedule(Race race, Outcome outcome, Profile interrupted) {
-        int last = race.first() + race.calls().size() - 1;
+        int last = race.firstCallNumber() + race.calls().size() - 1;
         Patch patch = worker.kernels().patch();
-        Code code = outcome.trace().code(race.first(), last);
-        Reach reach = Reach.of(patch, code, outcome.trace().branches(race.first(), last));
+        Code code = outcome.trace().code(race.firstCallNumber(), last);
+        Reach reach = Reach.of(patch, code, outcome.trace().branches(race.firstCallNumber(), last));
         Code relevant = worker.kernels().hasChangedCode() ? code.within(patch.functions()) : code;
         worker.result().schedules().add(new Schedule(state, race, reach, relevant, interrupted.length()));
     }

@@ -92,14 +92,14 @@ final class RoundRobin implements Source {
     }
 
     @Override
-    public long possible() {
-        return members.stream().mapToLong(member -> member.source.possible()).sum();
+    public long possibleTests() {
+        return members.stream().mapToLong(member -> member.source.possibleTests()).sum();
     }
 
     @Override
-    public Map<String, Long> leftOut() {
+    public Map<String, Long> testsLeftOut() {
         Map<String, Long> leftOut = new LinkedHashMap<>();
-        members.forEach(member -> leftOut.putAll(member.source.leftOut()));
+        members.forEach(member -> leftOut.putAll(member.source.testsLeftOut()));
         return leftOut;
     }
 }

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Source;
-import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.MeteredKernel;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.search.replay.Replayer;
@@ -53,7 +53,7 @@ public final class SavedPrograms implements Source {
     record Batch(List<KernelInput> inputs) implements Job {
         @Override
         public void run(Worker worker) {
-            Subject base = worker.base();
+            MeteredKernel base = worker.base();
             Replayer replayer = new Replayer(
                     worker.tested().runner(),
                     base == null ? null : base.runner(),
@@ -76,12 +76,12 @@ public final class SavedPrograms implements Source {
     }
 
     @Override
-    public long possible() {
+    public long possibleTests() {
         return possible;
     }
 
     @Override
-    public Map<String, Long> leftOut() {
+    public Map<String, Long> testsLeftOut() {
         return new TreeMap<>(Map.of(
                 "counterexamples with no path of their own through the changed functions",
                 (long) possible - inputs.size(),

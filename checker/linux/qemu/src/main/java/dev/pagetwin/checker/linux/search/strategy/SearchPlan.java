@@ -48,7 +48,7 @@ public record SearchPlan(
      * @param changedFiles the files of the patch, relative to the tree
      */
     public List<Share> forCheck(Set<Strategy> chosen, Set<String> redundant, List<String> changedFiles) {
-        VisitPlanner planner = new VisitPlanner(corpus, dice.split());
+        TransitionPlanner planner = new TransitionPlanner(corpus, dice.split());
         RacePlanner races = new RacePlanner(corpus, dice.split());
         Source flushRaces = new FlushRaces(races);
         boolean chosenByUser = chosen.size() < Strategy.values().length;
@@ -59,7 +59,7 @@ public record SearchPlan(
                 .add(2, new DistantStates(planner, starts))
                 .add(1, new FollowingCalls(planner))
                 .add(2, new BaseComparisons(planner))
-                .add(1, new PlainFolios(planner))
+                .add(1, new OrdinaryFolios(planner))
                 .add(1, TransitionLeakChecks.limited(planner));
         // Without the directed strategy, this source still finds the transitions that other strategies start from.
         Source seedsOnly = new RoundRobin()
@@ -92,7 +92,7 @@ public record SearchPlan(
                 new Share(Strategy.RANDOM, 10, new RandomPrograms(corpus, starts, dice.split())),
                 new Share(Strategy.SLOW_PATHS, 48, new SlowPaths(corpus, changedFiles, chosenByUser)));
 
-        return shares.stream().filter(share -> runs(share.strategy(), chosen)).toList();
+        return shares.stream().filter(share -> isRunInCheck(share.strategy(), chosen)).toList();
     }
 
     /**
@@ -101,7 +101,7 @@ public record SearchPlan(
      */
     public Share forGiven(List<State> transitions) {
         return new Share(
-                Strategy.DIRECTED, 100, new SeedTransitions(new VisitPlanner(corpus, dice.split()), transitions));
+                Strategy.DIRECTED, 100, new SeedTransitions(new TransitionPlanner(corpus, dice.split()), transitions));
     }
 
     /**
@@ -114,7 +114,7 @@ public record SearchPlan(
 
     /** The sources that build the index of a base, which needs only the code that each call runs. */
     public List<Share> forIndex() {
-        VisitPlanner planner = new VisitPlanner(corpus, dice.split());
+        TransitionPlanner planner = new TransitionPlanner(corpus, dice.split());
         Source directed = new RoundRobin()
                 .add(4, new DistantStates(planner, starts))
                 .add(1, new FollowingCalls(planner))
@@ -128,7 +128,7 @@ public record SearchPlan(
 
     /** The sources of {@code explore}. With a patch, failures are injected into the calls that reach it. */
     public List<Share> forExplore(int depth) {
-        VisitPlanner planner = new VisitPlanner(corpus, dice.split());
+        TransitionPlanner planner = new TransitionPlanner(corpus, dice.split());
         Source everyCall = new RoundRobin()
                 .add(1, new EveryCall(planner, starts, depth))
                 .add(1, TransitionLeakChecks.unlimited(planner));
@@ -150,7 +150,7 @@ public record SearchPlan(
      * Whether a strategy runs in a check: either it is chosen, or it is the directed search, whose transitions a chosen
      * strategy needs.
      */
-    public static boolean runs(Strategy strategy, Set<Strategy> chosen) {
+    public static boolean isRunInCheck(Strategy strategy, Set<Strategy> chosen) {
         return chosen.contains(strategy)
                 || (strategy == Strategy.DIRECTED && !Collections.disjoint(chosen, NEED_TRANSITIONS));
     }

@@ -13,14 +13,14 @@ import java.util.Map;
  * Begins the directed search with the <em>seeds</em>: transitions that are already known to enter a changed function.
  * Most come from the index of the unpatched kernel.
  */
-final class SeedTransitions extends VisitSource {
+final class SeedTransitions extends TransitionSource {
     private final Deque<State> waiting;
 
     /** The last move of each seed is its call. Seeds with an injected failure are left to {@link FaultInjection}. */
-    SeedTransitions(VisitPlanner planner, List<State> seeds) {
+    SeedTransitions(TransitionPlanner planner, List<State> seeds) {
         super(planner);
         this.waiting = new ArrayDeque<>(seeds);
-        this.waiting.removeIf(seed -> seed.last().injected());
+        this.waiting.removeIf(seed -> seed.lastMove().hasInjectedFailure());
     }
 
     @Override
@@ -28,13 +28,13 @@ final class SeedTransitions extends VisitSource {
         List<TransitionPlan> plans = new ArrayList<>();
         while (plans.size() < STATES_PER_JOB && !waiting.isEmpty()) {
             State seed = waiting.remove();
-            plans.add(planner.plan(seed.before(), List.of(seed.last()), TransitionChecks.DIRECTED));
+            plans.add(planner.plan(seed.beforeLastMove(), List.of(seed.lastMove()), TransitionChecks.DIRECTED));
         }
         return plans;
     }
 
     @Override
-    public Map<String, Long> leftOut() {
+    public Map<String, Long> testsLeftOut() {
         return Map.of("programs of the index", (long) waiting.size());
     }
 }

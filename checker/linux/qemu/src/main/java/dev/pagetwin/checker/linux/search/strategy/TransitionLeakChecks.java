@@ -18,26 +18,26 @@ final class TransitionLeakChecks implements Source {
      */
     private static final int DIRECTED_STEPS_PER_LEAK_STEP = 5;
 
-    private final VisitPlanner planner;
+    private final TransitionPlanner planner;
     private final boolean isLimited;
     private final CorpusQueue queue;
     private long spent;
 
-    private TransitionLeakChecks(VisitPlanner planner, boolean isLimited) {
+    private TransitionLeakChecks(TransitionPlanner planner, boolean isLimited) {
         this.planner = planner;
         this.isLimited = isLimited;
-        this.queue = CorpusQueue.once(planner.corpus(), transition -> transition.plain() && transition.judged());
+        this.queue = CorpusQueue.once(planner.corpus(), transition -> transition.hasNoInjectedFailure() && transition.wasEffectChecked());
     }
 
     /**
      * A source that takes at most a sixth of the directed search. One leak check of huge pages costs as much as many
      * other jobs.
      */
-    static Source limited(VisitPlanner planner) {
+    static Source limited(TransitionPlanner planner) {
         return new TransitionLeakChecks(planner, /* isLimited= */ true);
     }
 
-    static Source unlimited(VisitPlanner planner) {
+    static Source unlimited(TransitionPlanner planner) {
         return new TransitionLeakChecks(planner, /* isLimited= */ false);
     }
 
@@ -48,7 +48,7 @@ final class TransitionLeakChecks implements Source {
         }
         // A batch uses one swap device: the first use of each looks like a leak, which is costly to refute.
         return LeakCheck.of(
-                queue.nextAlike(TRANSITIONS_PER_JOB, "swap"),
+                queue.nextWithSameValueOf(TRANSITIONS_PER_JOB, "swap"),
                 planner.corpus().kernels().features());
     }
 
@@ -58,7 +58,7 @@ final class TransitionLeakChecks implements Source {
     }
 
     @Override
-    public Map<String, Long> leftOut() {
-        return Map.of("leak checks of transitions", queue.waiting());
+    public Map<String, Long> testsLeftOut() {
+        return Map.of("leak checks of transitions", queue.waitingCount());
     }
 }

@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The part of the directed search that makes small changes to start states. It repeats transitions of the corpus with
  * one dimension of their start state changed.
  */
-final class VariedStates extends VisitSource {
+final class VariedStates extends TransitionSource {
     private static final int TRANSITIONS_PER_JOB = 2;
 
     /**
@@ -38,13 +38,13 @@ final class VariedStates extends VisitSource {
     /** The combinations of a type of call, a backing and a folio size that have been planned. */
     private final Set<CallOnFolio> triedFolios = new HashSet<>();
 
-    VariedStates(VisitPlanner planner) {
+    VariedStates(TransitionPlanner planner) {
         super(planner);
         // Transitions with an injected failure are varied too, as long as only they have run the patch.
         this.queue = CorpusQueue.repeating(
                 planner.corpus(),
-                transition -> transition.plain()
-                        || (transition.ranPatch() && !planner.corpus().plainCallRanPatch()));
+                transition -> transition.hasNoInjectedFailure()
+                        || (transition.ranPatch() && !planner.corpus().hasRunPatchWithoutInjection()));
     }
 
     @Override
@@ -74,7 +74,7 @@ final class VariedStates extends VisitSource {
         otherValues.removeAll(start.values());
         List<Dimension.Value> chosen = new ArrayList<>();
         // A search that only builds an index of the kernel's functions does not try further folios.
-        Dimension.Value newFolio = corpus.indexing() ? null : takeUntriedFolio(transition, otherValues);
+        Dimension.Value newFolio = corpus.buildsIndex() ? null : takeUntriedFolio(transition, otherValues);
         if (newFolio != null) {
             chosen.add(newFolio);
         }
@@ -86,7 +86,7 @@ final class VariedStates extends VisitSource {
         // 0, which needs no fork.
         plans.add(planner.plan(simplerState(transition), List.of(move.with(Arg.MM, 0), move), TransitionChecks.DIRECTED));
         for (Dimension.Value value : chosen) {
-            StartState varied = corpus.validStartStates().vary(start, List.of(value));
+            StartState varied = corpus.validStartStates().nearestWith(start, List.of(value));
             if (varied != null) {
                 plans.add(planner.repeatIn(new State(varied, transition.from().moves()), transition));
             }

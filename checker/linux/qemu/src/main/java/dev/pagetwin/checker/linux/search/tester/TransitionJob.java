@@ -17,7 +17,7 @@ public record TransitionJob(List<TransitionPlan> plans, long steps) implements J
                 return;
             }
             // After a failure, the job ends as soon as its steps are spent: a kernel that hangs is very costly.
-            if (!worker.result().failures().isEmpty() && worker.hasSpent(steps)) {
+            if (!worker.result().failures().isEmpty() && worker.hasSpentOrMustStop(steps)) {
                 return;
             }
             long stepsPerPlan = steps / plans.size();
@@ -34,7 +34,7 @@ public record TransitionJob(List<TransitionPlan> plans, long steps) implements J
         }
         for (Move move : plan.moves()) {
             boolean wasTested = tester.test(move, plan.checks()) != null;
-            if (wasTested && worker.hasSpent(stepLimit)) {
+            if (wasTested && worker.hasSpentOrMustStop(stepLimit)) {
                 return;
             }
         }

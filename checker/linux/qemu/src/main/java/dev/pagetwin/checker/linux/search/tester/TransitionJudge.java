@@ -12,7 +12,7 @@ import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Reach;
-import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.MeteredKernel;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Transition.Result;
 import dev.pagetwin.checker.linux.search.Worker;
@@ -39,7 +39,7 @@ final class TransitionJudge {
      */
     record MadeCall(Transition transition, AddressSpace after, Outcome outcome, Code code) {}
 
-    /** Stands for the {@link AddressSpace#key} of the state after a call, where nothing needs that key. */
+    /** Stands for the {@link AddressSpace#stateDigest} of the state after a call, where nothing needs that key. */
     private static final String NO_KEY = "";
 
     private final Worker worker;
@@ -58,9 +58,9 @@ final class TransitionJudge {
 
     /** Judges the program that should have built the state and has ended early, and records it as a transition. */
     void addUnbuiltState(Transition withoutCall, Outcome ours) {
-        Subject base = worker.base();
+        MeteredKernel base = worker.base();
         Result result = judge(ours, base == null ? null : base.enter(stateProgram));
-        addToResult(withoutCall.with(result), Code.NONE, NO_KEY);
+        addToResult(withoutCall.withResult(result), Code.NONE, NO_KEY);
     }
 
     /**
@@ -72,7 +72,7 @@ final class TransitionJudge {
         Outcome outcome = call.outcome;
         boolean mayRegress = Regression.possible(outcome, callNumber) && worker.kernels().patch().isRunBy(outcome.trace().code());
         Result result = judgeWithBaseIf(mayRegress, outcome);
-        addToResult(call.transition.with(result == Result.PASSED ? Result.MISSED_PATCH : result), call.code, NO_KEY);
+        addToResult(call.transition.withResult(result == Result.PASSED ? Result.MISSED_PATCH : result), call.code, NO_KEY);
         return outcome;
     }
 
@@ -83,9 +83,9 @@ final class TransitionJudge {
      *     patch removes the call uses, and whether the pages differ between the kernels
      * @param needsKey whether to compute the {@link JobResult.TestedTransition#key} of the state after the call
      */
-    Outcome readBack(MadeCall call, @Nullable Subject base, boolean needsKey) {
+    Outcome readBack(MadeCall call, @Nullable MeteredKernel base, boolean needsKey) {
         Transition unjudged = call.transition;
-        boolean observesPages = unjudged.idle() || base != null || needsKey;
+        boolean observesPages = unjudged.hasNoCall() || base != null || needsKey;
         Program program = observesPages ? call.after.programWithPageReport() : call.after.program();
         Outcome ours = call.outcome;
         // The program of a transition without a call has included the read-back already.
@@ -93,7 +93,7 @@ final class TransitionJudge {
             ours = worker.tested().resume(stateProgram, program.then(call.after.readBack()));
         }
         // Some outcomes, such as an early end, are a bug only if the base does better.
-        boolean needsVerdictOfBase = Regression.possible(ours, unjudged.idle() ? 1 : callNumber);
+        boolean needsVerdictOfBase = Regression.possible(ours, unjudged.hasNoCall() ? 1 : callNumber);
 
         List<PageState> pages = List.of();
         Outcome theirs = null;
@@ -114,7 +114,7 @@ final class TransitionJudge {
 
         Result result = judgeWithBaseIf(needsVerdictOfBase, ours);
         Transition transition = unjudged.withObservations(result, reach, pages, /* foundDifferences= */ List.of());
-        addToResult(transition, call.code, needsKey ? call.after.key(pages) : NO_KEY);
+        addToResult(transition, call.code, needsKey ? call.after.stateDigest(pages) : NO_KEY);
         if (theirs != null && result == Result.PASSED && theirs.paused()) {
             addPageDifference(transition, call.after, ours, theirs);
         }
@@ -126,12 +126,12 @@ final class TransitionJudge {
     }
 
     /** Makes a call on both kernels, and compares all that a process can observe after it. */
-    Outcome compareKernels(MadeCall call, Subject base) {
+    Outcome compareKernels(MadeCall call, MeteredKernel base) {
         Transition unjudged = call.transition;
         Program program = call.after.comparisonProgram();
-        Subject.Observed ours = worker.tested().observe(/* earlier= */ null, stateProgram, program);
-        Subject.Observed theirs = base.observe(/* earlier= */ null, stateProgram, program);
-        Transition transition = unjudged.with(judge(ours.outcome(), theirs.outcome()));
+        MeteredKernel.Observed ours = worker.tested().observe(/* earlier= */ null, stateProgram, program);
+        MeteredKernel.Observed theirs = base.observe(/* earlier= */ null, stateProgram, program);
+        Transition transition = unjudged.withResult(judge(ours.outcome(), theirs.outcome()));
         // A run that ends early has not read the later observables.
         if (ours.outcome().completed() && theirs.outcome().completed()) {
             List<Behaviour.Difference> differences = ours.behaviour().differencesFrom(theirs.behaviour());
@@ -142,7 +142,7 @@ final class TransitionJudge {
             transition = unjudged.withObservations(Result.COMPARED, reach, ours.behaviour().pages(), differences);
             addPageDifference(transition, call.after, ours.outcome(), theirs.outcome());
         }
-        addToResult(transition, call.code, call.after.key(ours.behaviour().pages()));
+        addToResult(transition, call.code, call.after.stateDigest(ours.behaviour().pages()));
         return ours.outcome();
     }
 
@@ -150,7 +150,7 @@ final class TransitionJudge {
      * Judges an outcome. First the base runs the same program, if {@code wantsBase} is set or the program has failed.
      */
     private Result judgeWithBaseIf(boolean wantsBase, Outcome ours) {
-        Subject base = wantsBase || ours.failure() != null ? worker.base() : null;
+        MeteredKernel base = wantsBase || ours.failure() != null ? worker.base() : null;
         return judge(ours, base == null ? null : base.run(stateProgram, ours.program()));
     }
 
@@ -160,12 +160,12 @@ final class TransitionJudge {
      * since it is confirmed only later.
      */
     private Result judge(Outcome ours, @Nullable Outcome theirs) {
-        worker.report(/* earlier= */ List.of(), ours, theirs);
+        worker.reportFailures(/* earlier= */ List.of(), ours, theirs);
         if (isSensitive(ours) || (theirs != null && isSensitive(theirs))) {
             return Result.FAILED_PRIVATELY;
         }
         if (ours.failure() == null && theirs != null) {
-            worker.compare(ours, theirs);
+            worker.checkForRegression(ours, theirs);
         }
         if (ours.failure() != null) {
             return Result.FAILED;
@@ -195,13 +195,13 @@ final class TransitionJudge {
         ComparablePages ourView = pageProperties(ours);
         ComparablePages baseView = pageProperties(theirs);
         List<String> differing = List.copyOf(ourView.differencesFrom(baseView));
-        if (differing.isEmpty() || !Transition.comparable(List.of(transition.move()))) {
+        if (differing.isEmpty() || !Transition.allowComparingKernels(List.of(transition.move()))) {
             return;
         }
         // The key identifies the pair of states: the state on our kernel, and the pages that a process sees on the
         // base.
         String keyOfBothStates =
-                Digest.of(after.key(transition.pages()), baseView.visible().toString());
+                Digest.of(after.stateDigest(transition.pages()), baseView.visible().toString());
         worker.result()
                 .pageDifferences()
                 .add(new JobResult.PageDifference(
@@ -219,7 +219,7 @@ final class TransitionJudge {
      */
     private ComparablePages pageProperties(Outcome outcome) {
         ComparablePages properties = ComparablePages.of(outcome.program(), outcome.trace(), callNumber);
-        return worker.kernels().readAlike() ? properties : properties.visibleOnly();
+        return worker.kernels().canReadSameStructures() ? properties : properties.visibleOnly();
     }
 
     /**
@@ -230,7 +230,7 @@ final class TransitionJudge {
      */
     private void addToResult(Transition transition, Code code, String key) {
         worker.result().transitions().add(new JobResult.TestedTransition(transition, code, key));
-        if (transition.plain()) {
+        if (transition.hasNoInjectedFailure()) {
             worker.count(Counter.TRANSITIONS, 1);
         }
     }

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.search.Reach;
 import dev.pagetwin.checker.linux.search.SearchBudget;
-import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.MeteredKernel;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Transition.Result;
 import dev.pagetwin.checker.linux.search.Worker;
@@ -71,8 +71,8 @@ public final class TransitionTester {
         if (outcome.paused()) {
             return tester;
         }
-        Program program = space.program(List.of(Move.IDLE.call()));
-        Transition withoutCall = tester.unjudgedTransition(Move.IDLE, program, Reach.NONE, /* steps= */ 0);
+        Program program = space.program(List.of(Move.NO_CALL.call()));
+        Transition withoutCall = tester.unjudgedTransition(Move.NO_CALL, program, Reach.NONE, /* steps= */ 0);
         tester.judge.addUnbuiltState(withoutCall, outcome);
         return null;
     }
@@ -99,8 +99,8 @@ public final class TransitionTester {
         }
 
         // The base is the kernel without the patch.
-        boolean kernelsAreComparable = Transition.comparable(state.moves()) && transition.plain();
-        Subject base = kernelsAreComparable ? worker.base() : null;
+        boolean kernelsAreComparable = Transition.allowComparingKernels(state.moves()) && transition.hasNoInjectedFailure();
+        MeteredKernel base = kernelsAreComparable ? worker.base() : null;
         if (base != null && checks.comparesKernels() && call.outcome().failure() == null) {
             return judge.compareKernels(call, base);
         }
@@ -126,7 +126,7 @@ public final class TransitionTester {
         }
 
         // If there is no call to test, the test consists of building the state and reading it back.
-        boolean hasNoCall = move.equals(Move.IDLE);
+        boolean hasNoCall = move.equals(Move.NO_CALL);
         Program program = hasNoCall ? after.programWithPageReport().then(after.readBack()) : after.program();
         Outcome outcome = worker.tested().run(stateProgram, program);
         if (hasMissedInjectedFailure(call, outcome)) {

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.ProgramSlice;
-import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.MeteredKernel;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -52,7 +52,7 @@ public record Change(
             List<Transition> members) {
         Difference shown = findDifference(differences, observable).orElseThrow();
         Finding counterexample = counterexample(
-                example.space(kernel).comparisonProgram(),
+                example.addressSpaceAfter(kernel).comparisonProgram(),
                 example.program().calls().size(),
                 shown);
         return new Change(
@@ -97,7 +97,7 @@ public record Change(
             return null;
         }
         try (Runner runner = new Runner(kernel)) {
-            Subject.Observed seen = new Subject(runner, unused -> {}).observe(/* earlier= */ null, path, whole);
+            MeteredKernel.Observed seen = new MeteredKernel(runner, unused -> {}).observe(/* earlier= */ null, path, whole);
             return seen.outcome().failure() == null
                     ? seen.behaviour().value(counterexample.failure().subject())
                     : null;

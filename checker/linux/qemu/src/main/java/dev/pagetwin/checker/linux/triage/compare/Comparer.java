@@ -49,9 +49,9 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
         Transition simplest = example;
         for (Dimension.Value value : StartState.DEFAULT.values()) {
             State from = simplest.from();
-            StartState start = corpus.validStartStates().vary(from.start(), List.of(value));
+            StartState start = corpus.validStartStates().nearestWith(from.start(), List.of(value));
             if (start == null
-                    || start.unusual().size() >= from.start().unusual().size()) {
+                    || start.nonDefaultValues().size() >= from.start().nonDefaultValues().size()) {
                 continue;
             }
             for (JobResult.TestedTransition tested :
@@ -66,7 +66,7 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
 
     /** The differences of a transition that are no noise. */
     List<Difference> confirmedDifferences(Transition transition) {
-        Reruns reruns = new Reruns(this, transition, transition.space(features()).comparisonProgram());
+        Reruns reruns = new Reruns(this, transition, transition.addressSpaceAfter(features()).comparisonProgram());
         return transition.differences().stream().filter(reruns::confirms).toList();
     }
 }

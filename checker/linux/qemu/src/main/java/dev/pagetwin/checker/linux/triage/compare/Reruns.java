@@ -8,7 +8,7 @@ import dev.pagetwin.checker.linux.oracle.finding.Disturbance;
 import dev.pagetwin.checker.linux.oracle.finding.Noise;
 import dev.pagetwin.checker.linux.oracle.finding.ProgramSlice;
 import dev.pagetwin.checker.linux.search.JobResult;
-import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.MeteredKernel;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -34,8 +34,8 @@ final class Reruns {
     /** The calls that run before the program to keep khugepaged quiet; mostly none. */
     private final List<Call> prelude;
 
-    private final Map<Disturbance, Subject.Observed> withPatch = new HashMap<>();
-    private final Map<Disturbance, Subject.Observed> onBase = new HashMap<>();
+    private final Map<Disturbance, MeteredKernel.Observed> withPatch = new HashMap<>();
+    private final Map<Disturbance, MeteredKernel.Observed> onBase = new HashMap<>();
 
     /** @param program the calls of the transition, followed by the calls that observe its effects */
     Reruns(Comparer comparer, Transition transition, Program program) {
@@ -78,7 +78,7 @@ final class Reruns {
      * Whether the base, when disturbed, shows the patched kernel's value too. For a counter, equal values mean nothing.
      */
     private Noise.Sighting sightingOnBase(Difference difference, Disturbance disturbance) {
-        Subject.Observed seen = runOnBase(disturbance);
+        MeteredKernel.Observed seen = runOnBase(disturbance);
         if (seen.outcome().failure() != null) {
             return Noise.Sighting.UNKNOWN;
         }
@@ -88,7 +88,7 @@ final class Reruns {
 
     /** Whether the kernels still differ in the same way when both are disturbed. */
     private boolean repeats(Difference difference, Disturbance disturbance) {
-        Subject.Observed seen = runOnPatched(disturbance);
+        MeteredKernel.Observed seen = runOnPatched(disturbance);
         if (seen.outcome().failure() != null) {
             return false;
         }
@@ -116,17 +116,17 @@ final class Reruns {
         return prelude.size() + 1 + transition.program().calls().size();
     }
 
-    private Subject.Observed runOnBase(Disturbance disturbance) {
+    private MeteredKernel.Observed runOnBase(Disturbance disturbance) {
         return onBase.computeIfAbsent(disturbance, key -> run(comparer.base(), disturbance));
     }
 
     /** The cached run of the patched kernel with a disturbance. A failure in it is passed on for triage. */
-    private Subject.Observed runOnPatched(Disturbance disturbance) {
+    private MeteredKernel.Observed runOnPatched(Disturbance disturbance) {
         return withPatch.computeIfAbsent(disturbance, this::runOnPatchedAndReportFailure);
     }
 
-    private Subject.Observed runOnPatchedAndReportFailure(Disturbance disturbance) {
-            Subject.Observed seen = run(comparer.patched(), disturbance);
+    private MeteredKernel.Observed runOnPatchedAndReportFailure(Disturbance disturbance) {
+            MeteredKernel.Observed seen = run(comparer.patched(), disturbance);
             Outcome outcome = seen.outcome();
             if (outcome.failure() != null) {
                 comparer.failures()
@@ -140,11 +140,11 @@ final class Reruns {
 
     }
 
-    private Subject.Observed run(Runner runner, Disturbance disturbance) {
+    private MeteredKernel.Observed run(Runner runner, Disturbance disturbance) {
         Program delayed = new Program(program.setup(), prelude)
                 .then(disturbance.delay(program).calls());
         // The program up to, but without, the transition's call.
         Program beforeCall = ProgramSlice.through(delayed, callNumber() - 1);
-        return new Subject(runner, unused -> {}).observe(disturbance.earlier(program.setup()), beforeCall, delayed);
+        return new MeteredKernel(runner, unused -> {}).observe(disturbance.earlier(program.setup()), beforeCall, delayed);
     }
 }

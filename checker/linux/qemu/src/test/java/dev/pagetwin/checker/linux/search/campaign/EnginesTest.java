@@ -66,7 +66,7 @@ class EnginesTest {
     private static final List<Object> EXPECTED = search(threads(1), STEPS).result();
     private static final List<Job> JOBS = Stream.of("default", "default; fork", "default; mlock")
             .<Job>map(state -> new TransitionJob(
-                    List.of(new TransitionPlan(State.parse(state), List.of(Move.IDLE), TransitionChecks.READ_BACK)), 1))
+                    List.of(new TransitionPlan(State.parse(state), List.of(Move.NO_CALL), TransitionChecks.READ_BACK)), 1))
             .toList();
 
     @TempDir
@@ -191,7 +191,7 @@ class EnginesTest {
     private long reused(Stop stop) {
         Journal journal = new Journal(store(), threads(1), stop);
         run(journal);
-        return journal.reused();
+        return journal.reusedSteps();
     }
 
     private List<String> remotely(Cluster cluster, String parameters) {
@@ -233,7 +233,7 @@ class EnginesTest {
         FakeSearch resumed = search(journal, STEPS);
         assertThat(resumed.result()).isEqualTo(EXPECTED);
         // Near the end of a budget fewer jobs are planned ahead, so a larger one makes that part again.
-        assertThat(journal.reused()).isBetween(STEPS / 4, resumed.count(Counter.STEPS) - 1);
+        assertThat(journal.reusedSteps()).isBetween(STEPS / 4, resumed.count(Counter.STEPS) - 1);
         assertThat(Files.getPosixFilePermissions(files().get(0).getParent())).hasSize(3);
     }
 

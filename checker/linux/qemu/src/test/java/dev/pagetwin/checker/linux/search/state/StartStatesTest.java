@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The states of {@code dimensions.txt}, and the calls that follow them. Nothing runs. */
 public class StartStatesTest {
-    private static final StartStates VALID = new StartStates(FEATURES);
+    private static final ValidStartStates VALID = new ValidStartStates(FEATURES);
     public static final List<StartState> COVERING = VALID.covering(new Dice(1));
 
     private static AddressSpace space(String state) {
@@ -50,9 +50,9 @@ public class StartStatesTest {
         Stream<List<Value>> triples = pairs.stream()
                 .flatMap(StartStatesTest::extended)
                 .filter(triple -> triple.stream()
-                        .allMatch(value -> Dimension.ALL.get(value.dimension()).ofPage()));
+                        .allMatch(value -> Dimension.ALL.get(value.dimension()).describesPage()));
         assertThat(Stream.concat(pairs.stream(), triples))
-                .filteredOn(values -> !covered(values) && VALID.vary(StartState.DEFAULT, values) != null)
+                .filteredOn(values -> !covered(values) && VALID.nearestWith(StartState.DEFAULT, values) != null)
                 .isEmpty();
     }
 
@@ -60,7 +60,7 @@ public class StartStatesTest {
     void eachStateIsValidAndParsesBack() {
         assertThat(COVERING)
                 .startsWith(StartState.DEFAULT)
-                .allMatch(state -> state.equals(VALID.vary(state, state.values())))
+                .allMatch(state -> state.equals(VALID.nearestWith(state, state.values())))
                 .allMatch(state -> state.equals(StartState.parse(state.toString())));
     }
 
@@ -84,7 +84,7 @@ public class StartStatesTest {
             assertThat(Stream.concat(value.steps().stream(), value.shows().stream()))
                     .as("%s", value)
                     .allMatch(item -> COVERING.stream()
-                            .map(state -> VALID.vary(state, List.of(value)))
+                            .map(state -> VALID.nearestWith(state, List.of(value)))
                             .anyMatch(state -> item.guard().stream().allMatch(state::is)));
             assertThat(value.shows()).noneMatch(claim -> empty.has(claim.item().property()));
         }
@@ -95,7 +95,7 @@ public class StartStatesTest {
         PageState absent = new PageState(0, 0, 0, 0, 0, 0, 0, 0);
         PageState present = new PageState(0, 0, 0, 1L << 63, 0, 0, 0, 0);
         List<Value> values = StartState.valuesIn("ptes=absent,mix=last-read");
-        StartState state = VALID.vary(StartState.DEFAULT, values);
+        StartState state = VALID.nearestWith(StartState.DEFAULT, values);
         assertThat(state.confirmedBy(List.of(absent, absent, present))).containsAll(values);
         assertThat(state.confirmedBy(List.of(present, present, absent))).doesNotContainAnyElementsOf(values);
         assertThat(state.confirmedBy(List.of())).doesNotContainAnyElementsOf(values);
@@ -109,32 +109,32 @@ public class StartStatesTest {
             folio=pmd,folio=small | null
             """)
     void varyingChangesOnlyWhatConflicts(String wanted, String expected) {
-        assertThat(String.valueOf(VALID.vary(StartState.parse("folio=mthp"), StartState.valuesIn(wanted))))
+        assertThat(String.valueOf(VALID.nearestWith(StartState.parse("folio=mthp"), StartState.valuesIn(wanted))))
                 .isEqualTo(expected);
     }
 
     @Test
     void aValueThatTheKernelLacksIsNamedAndNotUsed() {
-        StartStates valid = new StartStates(FakeSearch.without(FEATURES, Feature.BRD, "none"));
+        ValidStartStates valid = new ValidStartStates(FakeSearch.without(FEATURES, Feature.BRD, "none"));
         Value brd = Dimension.value("swap=brd");
         assertThat(valid.unsupported()).containsExactly(Map.entry(brd, Feature.BRD));
-        assertThat(valid.vary(StartState.DEFAULT, List.of(brd))).isNull();
+        assertThat(valid.nearestWith(StartState.DEFAULT, List.of(brd))).isNull();
     }
 
     @Test
     void aValueIsNotUsedWithASetupInWhichTheKernelLacksItsSteps() {
-        StartStates valid =
-                new StartStates(FakeSearch.without(FEATURES, Feature.named("KVM guests on hugetlb"), "none"));
+        ValidStartStates valid =
+                new ValidStartStates(FakeSearch.without(FEATURES, Feature.named("KVM guests on hugetlb"), "none"));
         List<Value> pair = StartState.valuesIn("folio=hugetlb-pmd,guest=tagging");
-        assertThat(VALID.vary(StartState.DEFAULT, pair)).isNotNull();
-        assertThat(valid.vary(StartState.DEFAULT, pair)).isNull();
+        assertThat(VALID.nearestWith(StartState.DEFAULT, pair)).isNotNull();
+        assertThat(valid.nearestWith(StartState.DEFAULT, pair)).isNull();
         assertThat(valid.unsupported()).isEmpty();
     }
 
     @Test
     void theMovesCoverTheCallTableAndParseBack() {
         List<Move> moves = COVERING.stream()
-                .flatMap(start -> Alphabet.of(FEATURES, new State(start)).all().stream())
+                .flatMap(start -> AvailableMoves.of(FEATURES, new State(start)).all().stream())
                 .distinct()
                 .toList();
         assertThat(moves)
@@ -173,7 +173,7 @@ public class StartStatesTest {
             folio=contpte,khugepaged=collapsed      | thp; store len=16 data=1 vary=by-page; thp order=4; khugepaged
             """)
     void buildsAStateWithTheseCalls(String values, String calls) {
-        StartState state = VALID.vary(StartState.DEFAULT, StartState.valuesIn(values));
+        StartState state = VALID.nearestWith(StartState.DEFAULT, StartState.valuesIn(values));
         assertThat(space(state.toString()).program().calls())
                 .containsSubsequence(Program.parse("setup; " + calls).calls());
     }
@@ -201,15 +201,15 @@ public class StartStatesTest {
 
     @Test
     void aKernelWithoutZswapStillSwaps() {
-        StartStates valid = new StartStates(FakeSearch.without(FEATURES, Feature.ZSWAP, "none"));
+        ValidStartStates valid = new ValidStartStates(FakeSearch.without(FEATURES, Feature.ZSWAP, "none"));
         assertThat(valid.unsupported()).containsOnlyKeys(Dimension.value("zswap=on"));
-        assertThat(valid.vary(StartState.DEFAULT, StartState.valuesIn("half=zswap")))
+        assertThat(valid.nearestWith(StartState.DEFAULT, StartState.valuesIn("half=zswap")))
                 .isNull();
     }
 
     @Test
     void khugepagedIsAMoveWhereItCanCollapseToMthp() {
-        StartState pending = VALID.vary(StartState.DEFAULT, StartState.valuesIn("khugepaged=pending"));
-        assertThat(Alphabet.of(FEATURES, new State(pending)).all()).contains(Move.parse("khugepaged"));
+        StartState pending = VALID.nearestWith(StartState.DEFAULT, StartState.valuesIn("khugepaged=pending"));
+        assertThat(AvailableMoves.of(FEATURES, new State(pending)).all()).contains(Move.parse("khugepaged"));
     }
 }

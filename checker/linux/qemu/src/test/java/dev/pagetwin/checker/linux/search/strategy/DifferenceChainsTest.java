@@ -30,7 +30,7 @@ class DifferenceChainsTest {
     }
 
     private static FakeSearch follow(FakeSearch search, long steps) {
-        DifferenceChains chains = new DifferenceChains(new VisitPlanner(search.corpus, new Dice(1)));
+        DifferenceChains chains = new DifferenceChains(new TransitionPlanner(search.corpus, new Dice(1)));
         return search.run(SearchBudget.of(steps), List.of(new Share(Strategy.DIRECTED, 1, chains)));
     }
 
@@ -90,7 +90,7 @@ class DifferenceChainsTest {
         assertThat(differing("frames 100 on setup", "frames 200 on setup")
                         .corpus
                         .differingStates()
-                        .unfollowed())
+                        .unfollowedCount())
                 .isZero();
         assertThat(differing("page-flag 6 on madvise.cold", "")
                         .corpus

@@ -70,12 +70,12 @@ class PagingChecksTest {
         FakeSearch search = FakeSearch.of(patched, "", CallType.COLD)
                 .make(TransitionChecks.COMPARE, "default; madvise.cold", "zswap=on; madvise.cold", "default; load");
         Source checks = new PagingChecksOfDifferences(search.corpus);
-        assertThat(checks.leftOut().values()).containsExactly(2L);
+        assertThat(checks.testsLeftOut().values()).containsExactly(2L);
 
         search.run(Strategy.DIRECTED, checks);
 
         assertThat(search.blamed().failure().title()).isEqualTo("mapped page not reclaimed");
-        assertThat(checks.leftOut().values()).containsExactly(0L);
+        assertThat(checks.testsLeftOut().values()).containsExactly(0L);
     }
 
     @Test
@@ -85,14 +85,14 @@ class PagingChecksTest {
                 .check(3_000, Strategy.DIRECTED);
 
         assertThat(count(search, Counter.CHECKED_FOR_PAGING))
-                .isGreaterThan(search.corpus.differingStates().waitingForPagingRules());
+                .isGreaterThan(search.corpus.differingStates().countWaitingForPagingRules());
     }
 
     @Test
     void aLockedStateIsJudgedWithoutAFurtherMlock() {
         State state = State.parse("default; mlock; load");
 
-        assertThat(PagingJob.programsFor(FakeSearch.FEATURES, state.before(), state.last()))
+        assertThat(PagingJob.programsFor(FakeSearch.FEATURES, state.beforeLastMove(), state.lastMove()))
                 .anySatisfy(program -> assertThat(program.calls())
                         .extracting(Call::type)
                         .containsOnlyOnce(CallType.MLOCK)

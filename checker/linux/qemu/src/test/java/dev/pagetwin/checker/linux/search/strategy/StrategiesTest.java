@@ -123,7 +123,7 @@ class StrategiesTest {
     @Test
     void aRandomCallThatReachesThePatchJoinsTheCorpus() {
         FakeSearch search = search("")
-                .until(running -> running.corpus.plainCallRanPatch())
+                .until(running -> running.corpus.hasRunPatchWithoutInjection())
                 .check(FakeSearch.AMPLE, Strategy.RANDOM);
         assertThat(search.corpus.transitions()).anyMatch(Transition::ranPatch);
     }
@@ -153,10 +153,10 @@ class StrategiesTest {
                 .map(name -> FakeSearch.input(name, "setup; mmap; read"))
                 .toList();
         assertThat(new SavedPrograms(inputs, Set.of("two"), new Dice(1))
-                        .leftOut()
+                        .testsLeftOut()
                         .values())
                 .containsExactly(2L, 1L);
-        assertThat(new PromisePrograms(Promise.ALL.subList(0, 3)).leftOut().values())
+        assertThat(new PromisePrograms(Promise.ALL.subList(0, 3)).testsLeftOut().values())
                 .containsExactly(3L);
     }
 
@@ -198,7 +198,7 @@ class StrategiesTest {
     @Test
     void aCallThatReachesThePatchIsMadeOnEachPartOfAPlainFolio() {
         FakeSearch search = search("").make(TransitionChecks.DIRECTED, "folio=mthp,sharing=forked,swap=brd; madvise.cold");
-        Source sweep = new PlainFolios(new VisitPlanner(search.corpus, new Dice(1)));
+        Source sweep = new OrdinaryFolios(new TransitionPlanner(search.corpus, new Dice(1)));
         TransitionJob batch = (TransitionJob) sweep.next();
         assertThat(batch.plans())
                 .extracting(plan -> plan.state().toString())
@@ -231,22 +231,22 @@ class StrategiesTest {
     void aSearchKnowsWhetherItStillFindsNewPaths() {
         FakeSearch search = search("branch on fork, madvise.cold").make(TransitionChecks.DIRECTED, CHANGED);
         search.make(TransitionChecks.DIRECTED, "tags=none; madvise.cold", "swap=brd; madvise.cold", "folio=mthp; madvise.cold");
-        assertThat(search.corpus.findsNewPaths()).isFalse();
+        assertThat(search.corpus.hasRecentlyFoundNewPath()).isFalse();
         search.make(TransitionChecks.DIRECTED, "default; fork; madvise.cold");
-        assertThat(search.corpus.findsNewPaths()).isTrue();
+        assertThat(search.corpus.hasRecentlyFoundNewPath()).isTrue();
     }
 
     @Test
     void halfOfTheRaceBudgetGoesToManyStates() {
         FakeSearch search = search("").make(TransitionChecks.DIRECTED, CHANGED).check(3_000, Strategy.RACES);
-        State known = State.parse(CHANGED).before();
+        State known = State.parse(CHANGED).beforeLastMove();
         long stepsElsewhere = search.results.stream()
                 .filter(result -> result.schedules().stream()
                         .anyMatch(schedule -> !schedule.from().equals(known)))
                 .mapToLong(JobResult::steps)
                 .sum();
         assertThat(stepsElsewhere).isBetween(1_200L, 1_800L);
-        assertThat(search.corpus.racedStates()).isGreaterThan(20);
+        assertThat(search.corpus.racedStateCount()).isGreaterThan(20);
     }
 
     @Test

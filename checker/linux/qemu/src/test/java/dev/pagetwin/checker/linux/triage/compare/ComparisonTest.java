@@ -25,7 +25,7 @@ class ComparisonTest {
     private static FakeSearch search(String patched, String base, String... paths) {
         String[] states = Stream.of(paths).map(path -> "default; " + path).toArray(String[]::new);
         CallType[] changed =
-                Stream.of(states).map(state -> State.parse(state).last().type()).toArray(CallType[]::new);
+                Stream.of(states).map(state -> State.parse(state).lastMove().type()).toArray(CallType[]::new);
         return FakeSearch.of(patched, base, changed).make(TransitionChecks.COMPARE, states);
     }
 
@@ -144,7 +144,7 @@ class ComparisonTest {
         assertThat(search.corpus.transitions())
                 .extracting(Transition::result)
                 .containsExactly(Result.FAILED_PRIVATELY, Result.COMPARED, Result.FAILED_PRIVATELY);
-        assertThat(search.corpus.privateDifferences()).isOne();
+        assertThat(search.corpus.privateDifferenceCount()).isOne();
         assertThat(search.comparison().changes()).isEmpty();
     }
 

@@ -52,12 +52,12 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
             case DONTUNMAP -> call.has(Arg.GROW) || memory.hugetlb() ? 0 : drawUniformly(arg);
             case CHILD -> drawOtherProcess(range.mm());
             // The number of child processes. logarithmic(n) draws from 1 to n, and favours small numbers.
-            case COUNT -> dice.oneIn(6) ? MANY_CHILDREN : dice.logarithmic(3);
+            case COUNT -> dice.oneIn(6) ? MANY_CHILDREN : dice.logUniformUpTo(3);
             case GRANULE -> drawFirstGranule();
             case GRANULES -> drawGranuleCount(call);
             case DATA, TAG -> drawStoredValue(arg);
             // Whether the stored value counts up from page to page, or from granule to granule.
-            case VARY -> shape.fewValues() ? arg.parse("no") : drawNamedValue(arg, "by-page", "by-page", "by-granule");
+            case VARY -> shape.storesFewValues() ? arg.parse("no") : drawNamedValue(arg, "by-page", "by-page", "by-granule");
             case IO -> drawIoMode();
             // Whether a userfaultfd call write-protects the pages.
             case WP -> flag(dice.timesOutOf(type == CallType.UFFD_PROTECT ? 3 : 1, 4));
@@ -114,7 +114,7 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
      */
     private int drawGrowth(Call mremap, Range range) {
         boolean inPlace = mremap.get(Arg.TO) == range.va();
-        return inPlace || dice.oneIn(5) ? dice.logarithmic(4) : 0;
+        return inPlace || dice.oneIn(5) ? dice.logUniformUpTo(4) : 0;
     }
 
     /** Draws any process other than {@code mm}. */
@@ -124,7 +124,7 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
 
     /** Draws the 16-byte granule at which an access begins within its page, mostly the first. */
     private int drawFirstGranule() {
-        if (shape.fewValues()) {
+        if (shape.storesFewValues()) {
             return 0;
         }
         return dice.of(0, 0, 0, 1, Arg.GRANULE.max(), dice.below(Content.GRANULES));
@@ -132,11 +132,11 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
 
     /** Draws how many granules an access covers, up to the end of the page. */
     private int drawGranuleCount(Call call) {
-        if (shape.fewValues()) {
+        if (shape.storesFewValues()) {
             return 1;
         }
         int restOfPage = Content.GRANULES - call.get(Arg.GRANULE);
-        return dice.of(1, 1, restOfPage, dice.logarithmic(restOfPage));
+        return dice.of(1, 1, restOfPage, dice.logUniformUpTo(restOfPage));
     }
 
     /**
@@ -144,7 +144,7 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
      * equal and KSM can merge them.
      */
     private int drawStoredValue(Arg arg) {
-        if (shape.fewValues()) {
+        if (shape.storesFewValues()) {
             return dice.below(2);
         }
         return dice.oneIn(10) ? 0 : drawUniformly(arg);

@@ -114,7 +114,7 @@ final class ProgramDraft {
 
     /** Returns the first pages of a range, at most as many as one read or write of this program may cover. */
     Range accessiblePart(Range range) {
-        return new Range(range.mm(), range.va(), Math.min(range.len(), shape.maxAccess()));
+        return new Range(range.mm(), range.va(), Math.min(range.len(), shape.maxAccessPages()));
     }
 
     /** Returns the generator of calls for the current state. */

@@ -25,7 +25,7 @@ record ProgramEnding(ProgramDraft draft, ProgramShape shape, Dice dice) {
         if (draft.memory().unchecked()) {
             // The specification does not judge the reads of this program, so nothing is read back.
             draft.forgetTouchedPages();
-        } else if (dice.oneIn(shape.largeRange() ? 6 : 2)) {
+        } else if (dice.oneIn(shape.hasLargeRange() ? 6 : 2)) {
             swapOut(draft.lastRange());
         }
         boolean locksPages = draft.hasCallOfType(CallType.MLOCK);
@@ -83,7 +83,7 @@ record ProgramEnding(ProgramDraft draft, ProgramShape shape, Dice dice) {
      * the tags of a VMA without {@code PROT_MTE}.
      */
     private void readBack(Range range) {
-        if (shape.guests()) {
+        if (shape.usesGuests()) {
             draft.tryAdd(defaultCallOn(CallType.GUEST_LDG, range));
         }
         draft.tryAdd(defaultCallOn(CallType.READ, range));

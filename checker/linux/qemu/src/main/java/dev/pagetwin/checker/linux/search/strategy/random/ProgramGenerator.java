@@ -31,7 +31,7 @@ final class ProgramGenerator {
      *
      * @param favoured the types of call that get more weight
      */
-    static Program after(Program start, int count, List<CallType> favoured, Capabilities kernel, Dice dice) {
+    static Program continueRandomly(Program start, int count, List<CallType> favoured, Capabilities kernel, Dice dice) {
         ProgramShape shape = ProgramShape.draw(start, dice);
         int[] weightsByType = shape.drawCallWeights(start.setup(), favoured, kernel, dice);
         ProgramDraft draft = new ProgramDraft(start.setup(), shape, kernel, dice);

@@ -17,23 +17,23 @@ import java.util.Set;
  * programs differ from each other more than independent draws for each call would. In {@code dice.of}, a value that is
  * listed twice is twice as likely.
  *
- * @param largeRange whether the addresses that the program uses are enough for PMD mappings
+ * @param hasLargeRange whether the addresses that the program uses are enough for PMD mappings
  * @param wide whether a mapping at the end of those addresses goes on for 4 GiB; see {@link Arg#WIDE}
  * @param mapsFile whether the program maps its file
  * @param mapWeights how often an mmap is anonymous, shared, private or droppable
- * @param guests whether KVM guests access the pages
+ * @param usesGuests whether KVM guests access the pages
  * @param taggedInFour out of four mappings, how many have {@code PROT_MTE}
- * @param fewValues whether the program stores few different values, so that KSM can merge its pages
+ * @param storesFewValues whether the program stores few different values, so that KSM can merge its pages
  * @param wholeFoliosInEight out of eight ranges, how many have the size of a folio
  */
 record ProgramShape(
-        boolean largeRange,
+        boolean hasLargeRange,
         boolean wide,
         boolean mapsFile,
         MapWeights mapWeights,
-        boolean guests,
+        boolean usesGuests,
         int taggedInFour,
-        boolean fewValues,
+        boolean storesFewValues,
         int wholeFoliosInEight) {
     /** The most pages that one access uses. */
     static final int MAX_ACCESS = 32;
@@ -41,7 +41,7 @@ record ProgramShape(
     /** The limit in a large range, where longer accesses would only cost time. */
     private static final int MAX_ACCESS_IF_LARGE = 4;
 
-    /** A program with more pages than this has a {@link #largeRange}. */
+    /** A program with more pages than this has a {@link #hasLargeRange}. */
     private static final int MAX_SMALL_RANGE = 256;
 
     /**
@@ -126,8 +126,8 @@ record ProgramShape(
     }
 
     /** The most pages that one access of this program uses. */
-    int maxAccess() {
-        return largeRange ? MAX_ACCESS_IF_LARGE : MAX_ACCESS;
+    int maxAccessPages() {
+        return hasLargeRange ? MAX_ACCESS_IF_LARGE : MAX_ACCESS;
     }
 
     /**
@@ -135,13 +135,13 @@ record ProgramShape(
      * calls never do, and calls by a KVM guest only if the program has a guest.
      */
     int[] drawCallWeights(Call setup, List<CallType> favoured, Capabilities kernel, Dice dice) {
-        Set<Condition> conditions = Condition.of(setup, kernel.pmdOrder(), mapsFile, fewValues, wide);
-        if (guests) {
+        Set<Condition> conditions = Condition.of(setup, kernel.pmdOrder(), mapsFile, storesFewValues, wide);
+        if (usesGuests) {
             conditions.add(Condition.GUEST);
         }
         int[] weights = CallWeights.draw(dice, conditions);
         for (CallType type : favoured) {
-            boolean lacksGuest = type.byGuest() && !guests;
+            boolean lacksGuest = type.byGuest() && !usesGuests;
             if (!lacksGuest && !CallTable.row(type).has(CallRow.Flag.SLOW)) {
                 weights[type.ordinal()] = Math.max(weights[type.ordinal()], CallWeights.COMMON);
             }

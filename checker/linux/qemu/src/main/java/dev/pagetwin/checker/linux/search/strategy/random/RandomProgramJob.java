@@ -8,7 +8,7 @@ import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.LeakCheck;
-import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.MeteredKernel;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.checker.linux.search.state.Dice;
@@ -52,12 +52,12 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
                         ? start.setup()
                         : Race.onCpus(start.setup(), cpus).with(Arg.SLOW_IO, false);
                 starts.add(new Start(state, start.calls().size()));
-                programs.add(ProgramGenerator.after(
+                programs.add(ProgramGenerator.continueRandomly(
                         new Program(setup, start.calls()), RandomPrograms.CALLS_PER_PROGRAM, favoured, kernel, dice));
             }
         }
         
-        List<Outcome> outcomes = LeakCheck.test(worker, programs);
+        List<Outcome> outcomes = LeakCheck.runAndCheck(worker, programs);
         for (int i = 0; i < outcomes.size() && !worker.shouldStop(); i++) {
             Outcome outcome = outcomes.get(i);
             worker.result().statistics().addRandomProgram(outcome);
@@ -94,7 +94,7 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
      * since only there must two kernels agree; see {@link Compatibility#comparableCalls}.
      */
     private static void compareWithBase(Worker worker, Outcome outcome) {
-        Subject base = worker.base();
+        MeteredKernel base = worker.base();
         Call setup = outcome.program().setup().with(Arg.CPUS, 1).with(Arg.KMEM, false);
         Program program = new Program(setup, outcome.program().calls());
         if (base != null && Regression.possible(outcome, /* first= */ 1)) {
@@ -103,8 +103,8 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
             // program runs again alone to confirm it.
             boolean seemsToRegress = Regression.between(theirs, outcome) != null;
             Outcome ours = seemsToRegress ? worker.tested().runner().run(program) : outcome;
-            worker.report(/* earlier= */ List.of(), ours, /* theirs= */ null);
-            worker.compare(ours, theirs);
+            worker.reportFailures(/* earlier= */ List.of(), ours, /* theirs= */ null);
+            worker.checkForRegression(ours, theirs);
         }
     }
 }

@@ -68,7 +68,7 @@ public final class RandomPrograms implements Source {
         // A transition is usable if it has no injected failure, and its state has fewer calls than a program.
         this.transitions = CorpusQueue.repeating(
                 corpus,
-                transition -> transition.plain() && transition.from().depth() < CALLS_PER_PROGRAM);
+                transition -> transition.hasNoInjectedFailure() && transition.from().moveCount() < CALLS_PER_PROGRAM);
     }
 
     @Override
@@ -95,15 +95,15 @@ public final class RandomPrograms implements Source {
         from.sort(Comparator.comparing(state -> state.start().is("zswap=on")));
         batches++;
         // SearchBudget.cpus() picks the CPUs by a job's number. Doubling the number gives every other batch two CPUs.
-        int cpus = corpus.indexing()
+        int cpus = corpus.buildsIndex()
                 ? 1
-                : SearchBudget.cpus(2 * batches, corpus.kernels().features());
-        return new RandomProgramJob(from, List.copyOf(favoured), cpus, dice.seed());
+                : SearchBudget.cpusForJob(2 * batches, corpus.kernels().features());
+        return new RandomProgramJob(from, List.copyOf(favoured), cpus, dice.nextSeed());
     }
 
     /** Returns a state whose start state has these values, or the same state if no valid start state has them. */
     private State withValuesIfValid(State state, List<Dimension.Value> values) {
-        StartState varied = corpus.validStartStates().vary(state.start(), values);
+        StartState varied = corpus.validStartStates().nearestWith(state.start(), values);
         return new State(Objects.requireNonNullElse(varied, state.start()), state.moves());
     }
 
@@ -113,12 +113,12 @@ public final class RandomPrograms implements Source {
      * calls.
      */
     private static Job asTransition(State afterCall) {
-        List<Move> earlier = afterCall.before().moves();
+        List<Move> earlier = afterCall.beforeLastMove().moves();
         Set<TransitionPlan> plans = new LinkedHashSet<>();
         for (int kept : List.of(1, FEW_EARLIER_CALLS, earlier.size())) {
             List<Move> lastMoves = earlier.subList(Math.max(0, earlier.size() - kept), earlier.size());
             State state = new State(afterCall.start(), lastMoves);
-            plans.add(new TransitionPlan(state, List.of(afterCall.last()), TransitionChecks.DIRECTED));
+            plans.add(new TransitionPlan(state, List.of(afterCall.lastMove()), TransitionChecks.DIRECTED));
         }
         return new TransitionJob(List.copyOf(plans), SearchBudget.STEPS_PER_JOB);
     }
@@ -129,13 +129,13 @@ public final class RandomPrograms implements Source {
      */
     @Override
     public void learn(Job job, JobResult result) {
-        knownCode.or(corpus.ranByCalls());
+        knownCode.or(corpus.codeRunByTransitions());
         List<JobResult.RandomCall> mostNewCodeFirst = result.randomCalls().stream()
                 .sorted(Comparator.comparingInt(call -> -call.code().missingIn(knownCode)))
                 .toList();
         for (int i = 0; i < mostNewCodeFirst.size() && promisingCalls.size() < PROGRAMS_PER_JOB; i++) {
             JobResult.RandomCall call = mostNewCodeFirst.get(i);
-            Move move = call.after().last();
+            Move move = call.after().lastMove();
             boolean ranPatch =
                     corpus.kernels().patch().isRunBy(call.code());
             boolean newCode = call.code().addTo(knownCode);

@@ -57,7 +57,7 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         }
         // These calls touch each of their pages, so the shape limits their length.
         if (type.access() || type == CallType.UFFD_COPY) {
-            len = Math.min(len, shape.maxAccess());
+            len = Math.min(len, shape.maxAccessPages());
         }
         return Math.min(len, memory.pages());
     }
@@ -71,7 +71,7 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         if (len >= previous.len()) {
             return previous.va();
         }
-        return previous.va() + dice.below(Math.min(previous.len(), shape.maxAccess()));
+        return previous.va() + dice.below(Math.min(previous.len(), shape.maxAccessPages()));
     }
 
     /** Draws any page of a small test range. In a large range, draws one near the start, the middle or the end. */

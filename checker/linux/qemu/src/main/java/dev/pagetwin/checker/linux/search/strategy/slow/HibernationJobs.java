@@ -7,7 +7,7 @@ import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.StartState;
-import dev.pagetwin.checker.linux.search.state.StartStates;
+import dev.pagetwin.checker.linux.search.state.ValidStartStates;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -23,7 +23,7 @@ import java.util.Set;
  * Lists the hibernation tests for {@link SlowPaths}. Each builds a state with MTE tags, hibernates, resumes and reads
  * the pages back.
  */
-record HibernationJobs(Capabilities kernel, StartStates validStartStates) {
+record HibernationJobs(Capabilities kernel, ValidStartStates validStartStates) {
     /**
      * One hibernation has an injected failure, and this is the number of the allocation that fails. The number is meant
      * to hit the allocation of a buffer for saved tags.
@@ -90,7 +90,7 @@ record HibernationJobs(Capabilities kernel, StartStates validStartStates) {
         values.sort(Comparator.comparingInt(HibernationJobs::positionFromEnd));
         Set<StartState> states = new LinkedHashSet<>();
         for (Dimension.Value value : values) {
-            StartState state = validStartStates.vary(StartState.DEFAULT, List.of(value));
+            StartState state = validStartStates.nearestWith(StartState.DEFAULT, List.of(value));
             if (state != null && hasTags(state)) {
                 states.add(state);
             }

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.StartState;
-import dev.pagetwin.checker.linux.search.state.StartStates;
+import dev.pagetwin.checker.linux.search.state.ValidStartStates;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Turns states of the search into programs for a guest with more memory, in which a program can hibernate or map a
  * gigantic page.
  */
-record LargeGuestPrograms(Capabilities kernel, StartStates validStartStates) {
+record LargeGuestPrograms(Capabilities kernel, ValidStartStates validStartStates) {
     /** Returns a program that builds a state, makes a hibernate call and reads the pages back. Null if impossible. */
     @Nullable
     Program withHibernation(StartState state, Call hibernate) {
@@ -28,7 +28,7 @@ record LargeGuestPrograms(Capabilities kernel, StartStates validStartStates) {
     @Nullable
     Program withGiganticPage(State state) {
         StartState singlePage =
-                validStartStates.vary(state.start(), List.of(Dimension.value("folio=hugetlb-pmd")));
+                validStartStates.nearestWith(state.start(), List.of(Dimension.value("folio=hugetlb-pmd")));
         if (singlePage == null) {
             return null;
         }
@@ -52,7 +52,7 @@ record LargeGuestPrograms(Capabilities kernel, StartStates validStartStates) {
         }
         Call largerSetup = resize.apply(small.program().setup());
         // An AddressSpace models the effect of calls. Model the same calls again, after the new setup call.
-        AddressSpace large = small.replaying(largerSetup, small.program(furtherCalls).calls());
+        AddressSpace large = small.rebuiltWith(largerSetup, small.program(furtherCalls).calls());
         return large == null ? null : large.program(large.readBack());
     }
 }

@@ -24,7 +24,7 @@ record SlowJob(SlowPath path, List<Program> programs, boolean checksLeaks) imple
         for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {
             Program program = programs.get(i);
             List<Outcome> outcomes = checksLeaks
-                    ? LeakCheck.test(worker, List.of(program))
+                    ? LeakCheck.runAndCheck(worker, List.of(program))
                     : List.of(runWithoutLeakCheck(worker, program));
             outcomes.forEach(outcome -> compareAndCount(worker, outcome));
         }
@@ -35,7 +35,7 @@ record SlowJob(SlowPath path, List<Program> programs, boolean checksLeaks) imple
      * {@link Promise}, a guarantee to user space, so each resume counts as a test of that promise.
      */
     private void compareAndCount(Worker worker, Outcome ours) {
-        worker.compare(ours);
+        worker.checkForRegression(ours);
         // The run has ended early for a reason that is no bug, such as a lack of memory. It is not counted.
         if (ours.abandoned() != null) {
             return;
@@ -63,7 +63,7 @@ record SlowJob(SlowPath path, List<Program> programs, boolean checksLeaks) imple
 
     private static Outcome runWithoutLeakCheck(Worker worker, Program program) {
         Outcome outcome = worker.runWhole(program);
-        worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
+        worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
         return outcome;
     }
 }

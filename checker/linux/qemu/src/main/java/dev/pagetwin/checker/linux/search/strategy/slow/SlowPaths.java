@@ -79,7 +79,7 @@ public final class SlowPaths implements Source {
         this.hugetlbTransitions = CorpusQueue.once(
                 corpus,
                 transition -> transition.program().uses(Arg.HUGETLB)
-                        && transition.plain());
+                        && transition.hasNoInjectedFailure());
         for (SlowPath path : SlowPath.values()) {
             if (kernel.has(path.feature)) {
                 boolean patchChangesItsFiles = files.stream().anyMatch(path.files.asPredicate());
@@ -122,7 +122,7 @@ public final class SlowPaths implements Source {
     }
 
     private boolean someChangedFunctionHasNotRun() {
-        return corpus.maxUsefulDistance() == Corpus.Distance.FAR;
+        return corpus.maxUsefulDistance() == Corpus.Distance.ELSEWHERE;
     }
 
     /** Returns a job that repeats the next hugetlb transitions with gigantic pages, or null if none is waiting. */
@@ -164,9 +164,9 @@ public final class SlowPaths implements Source {
 
     /** Returns the numbers of tests that were not run, by the label that the report gives them. */
     @Override
-    public Map<String, Long> leftOut() {
+    public Map<String, Long> testsLeftOut() {
         String hibernationReason = kernelResumes ? whyLeftOut(SlowPath.HIBERNATION) : ", since the kernel did not resume";
-        long giganticTransitions = kernel.has(Feature.GIGANTIC) ? hugetlbTransitions.waiting() : 0;
+        long giganticTransitions = kernel.has(Feature.GIGANTIC) ? hugetlbTransitions.waitingCount() : 0;
         Map<String, Long> counts = new TreeMap<>();
         counts.put("slow programs that ended early", abandonedPrograms);
         counts.put("hibernations" + hibernationReason, (long) hibernations.size());
@@ -174,7 +174,7 @@ public final class SlowPaths implements Source {
         return counts;
     }
 
-    /** Returns the reason to append to a path's label in {@link #leftOut}; empty if it is tested in full. */
+    /** Returns the reason to append to a path's label in {@link #testsLeftOut}; empty if it is tested in full. */
     private String whyLeftOut(SlowPath path) {
         return testedInFull.contains(path) ? "" : ", since the patch is elsewhere";
     }

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.linux.guest.calls.PromiseTest;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.checker.linux.search.state.Dice;
-import dev.pagetwin.checker.linux.search.state.StartStates;
+import dev.pagetwin.checker.linux.search.state.ValidStartStates;
 import dev.pagetwin.checker.linux.search.state.StartStatesTest;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -32,13 +32,13 @@ class ProgramGeneratorTest {
 
     private static Stream<Program> programs(Capabilities kernel, long seed, int count) {
         Dice dice = new Dice(seed);
-        StartStates valid = new StartStates(kernel);
-        return Stream.generate(() -> valid.vary(dice.of(StartStatesTest.COVERING), List.of()))
+        ValidStartStates valid = new ValidStartStates(kernel);
+        return Stream.generate(() -> valid.nearestWith(dice.of(StartStatesTest.COVERING), List.of()))
                 // The specification is slow on large folios.
                 .filter(start -> start.is("folio!=pmd,two-blocks") || dice.oneIn(3))
                 .limit(count)
                 .map(start -> AddressSpace.of(kernel, new State(start)).program())
-                .map(start -> ProgramGenerator.after(start, 60, List.of(), kernel, dice));
+                .map(start -> ProgramGenerator.continueRandomly(start, 60, List.of(), kernel, dice));
     }
 
     @Test

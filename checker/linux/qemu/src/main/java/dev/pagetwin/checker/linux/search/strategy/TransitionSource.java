@@ -15,19 +15,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The base class of the sources of the directed search. Their jobs build a state, take a snapshot, and test single
  * calls from there; see {@link TransitionJob}. A subclass says which calls to test in which states.
  */
-abstract class VisitSource implements Source {
+abstract class TransitionSource implements Source {
     /** How many states a job tests. */
     static final int STATES_PER_JOB = 6;
 
     /** How many calls to plan in a state. Entering a state costs as much as a few calls; many calls fill a job. */
     static final int FEW_CALLS = 2, SEVERAL_CALLS = 6, MANY_CALLS = 48;
 
-    final VisitPlanner planner;
+    final TransitionPlanner planner;
     final Corpus corpus;
     final Dice dice;
     private long possible;
 
-    VisitSource(VisitPlanner planner) {
+    TransitionSource(TransitionPlanner planner) {
         this.planner = planner;
         this.corpus = planner.corpus();
         this.dice = planner.dice();
@@ -47,7 +47,7 @@ abstract class VisitSource implements Source {
                 plans().stream().filter(plan -> !plan.moves().isEmpty()).toList();
         for (TransitionPlan plan : plans) {
             if (planner.markPlanned(plan.state())) {
-                possible += planner.alphabet(plan.state()).all().size();
+                possible += planner.availableMoves(plan.state()).all().size();
             }
         }
         return plans.isEmpty() ? null : new TransitionJob(plans, stepsPerJob());
@@ -60,7 +60,7 @@ abstract class VisitSource implements Source {
 
     /** The number of calls in the states that this source was the first to test. */
     @Override
-    public long possible() {
+    public long possibleTests() {
         return possible;
     }
 }

@@ -10,16 +10,16 @@ import java.util.concurrent.ConcurrentHashMap;
  * supports and the state allows. {@link AddressSpace#then} may still refuse a few.
  *
  * @param all each variant of each call, on the whole folio and on its parts, by each process
- * @param builders the few moves that put pages into other states. The search makes further moves after these.
+ * @param stateChanging the few moves that put pages into other states. The search makes further moves after these.
  */
-public record Alphabet(List<Move> all, List<Move> builders) {
-    private static final Map<MoveFilter, Alphabet> CACHE = new ConcurrentHashMap<>();
+public record AvailableMoves(List<Move> all, List<Move> stateChanging) {
+    private static final Map<MoveFilter, AvailableMoves> CACHE = new ConcurrentHashMap<>();
 
     /** Returns the moves that apply in a state on a kernel. */
-    public static Alphabet of(Capabilities kernel, State state) {
+    public static AvailableMoves of(Capabilities kernel, State state) {
         return CACHE.computeIfAbsent(
                 MoveFilter.of(kernel, state),
-                filter -> new Alphabet(
+                filter -> new AvailableMoves(
                         filter.byEachProcess(MoveCatalog.ALL), filter.byEachProcess(MoveCatalog.STATE_CHANGING)));
     }
 }

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Corpus.Distance;
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.search.state.Alphabet;
+import dev.pagetwin.checker.linux.search.state.AvailableMoves;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.Move;
@@ -26,10 +26,10 @@ import java.util.function.Predicate;
  * Chooses the calls that the directed search tests in a state of memory. Its aim is to try each call in states of each
  * kind, while the call still runs the patch.
  *
- * <p>The {@link VisitSource}s share one planner. It remembers how often each call has been planned with each property
+ * <p>The {@link TransitionSource}s share one planner. It remembers how often each call has been planned with each property
  * of a start state, such as {@code folio=pmd}, so that the sources do not repeat each other.
  */
-final class VisitPlanner {
+final class TransitionPlanner {
     /**
      * A call that is marked as slow costs about as much as this many other calls. So it is kept only one time in this
      * many.
@@ -47,7 +47,7 @@ final class VisitPlanner {
     /** The steps of the search's budget that all finished jobs of the directed search have used. */
     private long spent;
 
-    VisitPlanner(Corpus corpus, Dice dice) {
+    TransitionPlanner(Corpus corpus, Dice dice) {
         this.corpus = corpus;
         this.dice = dice;
     }
@@ -61,8 +61,8 @@ final class VisitPlanner {
     }
 
     /** Returns the moves that are possible in a state. */
-    Alphabet alphabet(State state) {
-        return Alphabet.of(corpus.kernels().features(), state);
+    AvailableMoves availableMoves(State state) {
+        return AvailableMoves.of(corpus.kernels().features(), state);
     }
 
     /** Records that a job will test a state, and returns whether it is the first job to do so. */
@@ -83,7 +83,7 @@ final class VisitPlanner {
     TransitionPlan plan(State state, List<Move> moves, TransitionChecks wanted) {
         List<Move> newMoves = moves.stream()
                 .distinct()
-                .filter(move -> !corpus.hasMade(state, move))
+                .filter(move -> !corpus.hasTested(state, move))
                 .toList();
         return new TransitionPlan(state, newMoves, adjustChecks(wanted));
     }
@@ -93,7 +93,7 @@ final class VisitPlanner {
      * functions needs just the cheapest checks. Without a patch, the pages are read back after each call.
      */
     private TransitionChecks adjustChecks(TransitionChecks wanted) {
-        if (corpus.indexing()) {
+        if (corpus.buildsIndex()) {
             return TransitionChecks.DIRECTED;
         }
         if (!corpus.kernels().hasChangedCode()) {
@@ -101,7 +101,7 @@ final class VisitPlanner {
         }
         // A patch that no call reaches may still have changed data that all calls work on. So one plan in four then
         // reads the pages back after every call.
-        boolean patchIsUnreached = corpus.maxUsefulDistance() == Distance.FAR && !corpus.plainCallRanPatch();
+        boolean patchIsUnreached = corpus.maxUsefulDistance() == Distance.ELSEWHERE && !corpus.hasRunPatchWithoutInjection();
         return patchIsUnreached && dice.oneIn(4) ? TransitionChecks.READ_BACK : wanted;
     }
 
@@ -113,11 +113,11 @@ final class VisitPlanner {
         List<Move> moves = new ArrayList<>();
         int otherProcess = transition.call().mm() == 0 ? 1 : 0;
         Move byOtherProcess = transition.move().with(Arg.MM, otherProcess);
-        if (dice.oneIn(3) && alphabet(state).all().contains(byOtherProcess)) {
+        if (dice.oneIn(3) && availableMoves(state).all().contains(byOtherProcess)) {
             moves.add(byOtherProcess);
         }
         moves.add(transition.move());
-        moves.addAll(movesReachingPatch(state, VisitSource.FEW_CALLS));
+        moves.addAll(movesReachingPatch(state, TransitionSource.FEW_CALLS));
         return plan(state, moves, TransitionChecks.DIRECTED);
     }
 
@@ -138,7 +138,7 @@ final class VisitPlanner {
         // Adopt the drawn values one by one. Skip a value if no valid state has it together with the required values.
         for (Dimension.Value value : drawnValues) {
             requiredValues.add(value);
-            StartState varied = corpus.validStartStates().vary(start, requiredValues);
+            StartState varied = corpus.validStartStates().nearestWith(start, requiredValues);
             if (varied == null) {
                 requiredValues.remove(value);
             } else {
@@ -154,10 +154,10 @@ final class VisitPlanner {
     List<Move> movesReachingPatch(State state, int count) {
         // Calls that have only entered a changed function are offered less and less: always while no changed code
         // has run, one time in four once some has run, and never once all has run.
-        boolean allChangedCodeRan = corpus.maxUsefulDistance() == Distance.HIT;
-        boolean mustRunPatch = allChangedCodeRan || (corpus.plainCallRanPatch() && !dice.oneIn(4));
-        Distance limit = mustRunPatch ? Distance.HIT : Distance.NEAR;
-        return leastTriedMoves(state, move -> corpus.distance(move).isWithin(limit), count);
+        boolean allChangedCodeRan = corpus.maxUsefulDistance() == Distance.AT_PATCH;
+        boolean mustRunPatch = allChangedCodeRan || (corpus.hasRunPatchWithoutInjection() && !dice.oneIn(4));
+        Distance limit = mustRunPatch ? Distance.AT_PATCH : Distance.IN_CHANGED_FUNCTION;
+        return leastTriedMoves(state, move -> corpus.nearestDistanceOf(move).isWithin(limit), count);
     }
 
     /**
@@ -167,12 +167,12 @@ final class VisitPlanner {
     List<Move> leastTriedMoves(State state, Predicate<Move> wanted, int count) {
         record Rated(Move move, double novelty) {}
         List<Move> candidates =
-                shuffleAndThinOut(alphabet(state).all().stream().filter(wanted).toList());
+                shuffleAndThinOut(availableMoves(state).all().stream().filter(wanted).toList());
         List<Move> chosen = candidates.stream()
                 .map(move -> new Rated(move, noveltyOf(move, state.start())))
                 .sorted(Comparator.comparingDouble(Rated::novelty).reversed())
                 .map(Rated::move)
-                .filter(move -> !corpus.hasMade(state, move))
+                .filter(move -> !corpus.hasTested(state, move))
                 .limit(count)
                 .toList();
         for (Move move : chosen) {

@@ -27,15 +27,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The count of work does not depend on earlier jobs, so a job costs the same on any worker.
  */
-public final class Subject {
-    /** How many races {@link #latency} measures. */
+public final class MeteredKernel {
+    /** How many races {@link #measureInterruptLatency} measures. */
     private static final int LATENCY_SAMPLES = 5;
 
-    /** The delay, in instructions, that the races of {@link #latency} ask for. */
+    /** The delay, in instructions, that the races of {@link #measureInterruptLatency} ask for. */
     private static final int LATENCY_DELAY = 3000;
 
     /**
-     * The program that measures {@link #latency}. Each of its races is an mmap against a sleep. The mmap populates 64
+     * The program that measures {@link #measureInterruptLatency}. Each of its races is an mmap against a sleep. The mmap populates 64
      * pages, so that it is still running when the interrupt arrives.
      */
     private static final Program LATENCY_RACES = Program.parse("setup pages=64"
@@ -73,7 +73,7 @@ public final class Subject {
      *
      * @param listener gets the outcome of each prefix that is entered, resumed or profiled
      */
-    public Subject(Runner runner, Consumer<Outcome> listener) {
+    public MeteredKernel(Runner runner, Consumer<Outcome> listener) {
         this.runner = runner;
         this.listener = listener;
         this.startCost = runner.cost();
@@ -228,7 +228,7 @@ public final class Subject {
      * <p>The result is a median, since a timer tick or a kernel thread can delay an interrupt by more than most calls
      * take. The measurement is not counted as work, so that later jobs can reuse it without changing their cost.
      */
-    public int latency(Call setup) {
+    public int measureInterruptLatency(Call setup) {
         int pages = LATENCY_RACES.setup().get(Arg.PAGES);
         Program races = new Program(setup.with(Arg.PAGES, pages), LATENCY_RACES.calls());
         runner.reset(setup);

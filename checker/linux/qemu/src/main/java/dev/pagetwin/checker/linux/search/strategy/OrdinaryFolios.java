@@ -20,17 +20,17 @@ import java.util.Set;
  * in the default state, with MTE tags and without. Most real memory is in such a state, but the generated start states,
  * which combine many unusual values, hardly ever are.
  */
-final class PlainFolios extends VisitSource {
+final class OrdinaryFolios extends TransitionSource {
     private static final List<StartState> ORDINARY_STATES = List.of(StartState.DEFAULT, StartState.parse("tags=none"));
 
     private final CorpusQueue queue;
 
-    PlainFolios(VisitPlanner planner) {
+    OrdinaryFolios(TransitionPlanner planner) {
         super(planner);
         Set<CallOnFolio> queued = new HashSet<>();
         this.queue = CorpusQueue.once(
                 planner.corpus(),
-                transition -> transition.hasCallWithoutInjectedFailure() && transition.judged()
+                transition -> transition.hasCallWithoutInjectedFailure() && transition.wasEffectChecked()
                         && queued.add(CallOnFolio.of(transition)));
     }
 
@@ -52,7 +52,7 @@ final class PlainFolios extends VisitSource {
     private Set<State> ordinaryStates(CallOnFolio call) {
         Set<State> states = new LinkedHashSet<>();
         for (StartState ordinary : ORDINARY_STATES) {
-            StartState start = corpus.validStartStates().vary(ordinary, List.of(call.backing(), call.folio()));
+            StartState start = corpus.validStartStates().nearestWith(ordinary, List.of(call.backing(), call.folio()));
             if (start != null) {
                 states.add(new State(start));
             }

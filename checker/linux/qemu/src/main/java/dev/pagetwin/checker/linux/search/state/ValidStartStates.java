@@ -15,13 +15,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * sources of tests use it to vary their states. Immutable.
  *
  * <p>Not all values of a start state go together: {@code file=disk} needs {@code tags=none}, for example. A state is
- * valid if none of the {@link ValueConflicts} of its values applies. {@link #vary} is a small constraint solver, which
+ * valid if none of the {@link ValueConflicts} of its values applies. {@link #nearestWith} is a small constraint solver, which
  * resolves conflicts by backtracking.
  */
-public final class StartStates {
+public final class ValidStartStates {
     private final ValueConflicts conflicts;
 
-    public StartStates(Capabilities kernel) {
+    public ValidStartStates(Capabilities kernel) {
         this.conflicts = new ValueConflicts(kernel);
     }
 
@@ -33,14 +33,14 @@ public final class StartStates {
     /** Whether a state is valid on this kernel. */
     public boolean contains(StartState state) {
         // With all values fixed nothing can be repaired, so the search succeeds only for a valid state.
-        return vary(state, state.values()) != null;
+        return nearestWith(state, state.values()) != null;
     }
 
     /**
      * Returns a valid state that has the {@code wanted} values. Its other dimensions are as in {@code state}, except
      * where that would conflict. Returns null if no such state exists.
      */
-    public @Nullable StartState vary(StartState state, List<Value> wanted) {
+    public @Nullable StartState nearestWith(StartState state, List<Value> wanted) {
         List<Value> values = new ArrayList<>(state.with(wanted).values());
         BitSet fixed = new BitSet();
         wanted.forEach(value -> fixed.set(value.dimension()));
@@ -112,6 +112,6 @@ public final class StartStates {
      * that describe the page; see {@link CoveringArray}. The state that is closest to the default comes first.
      */
     public List<StartState> covering(Dice dice) {
-        return new CoveringArray(values -> vary(StartState.DEFAULT, values), dice).build();
+        return new CoveringArray(values -> nearestWith(StartState.DEFAULT, values), dice).build();
     }
 }
