@@ -29,8 +29,8 @@ import java.util.Set;
  */
 public final class Corpus {
     /**
-     * Worsens the {@link NovelTransition#rank} of a transition that has no call of its own. Such a transition is credited with
-     * the code of all calls that build its state and read it back, so it finds a new path too easily.
+     * Worsens the {@link NovelTransition#rank} of a transition that has no call of its own. Such a transition is
+     * credited with the code of all calls that build its state and read it back, so it finds a new path too easily.
      */
     private static final int RANK_PENALTY_WITHOUT_CALL = 2;
 

@@ -15,8 +15,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Chooses the earlier test from which a {@link Source} derives its next test. Each source has a queue of its own, which
- * follows the {@link Corpus#novelTransitions} and leaves out those that are too far from the patch. Each time the queue returns
- * a transition, that transition has had a <em>turn</em>.
+ * follows the {@link Corpus#novelTransitions} and leaves out those that are too far from the patch. Each time the queue
+ * returns a transition, that transition has had a <em>turn</em>.
  *
  * <p>The queue alternates between two ways to choose:
  *
@@ -254,7 +254,8 @@ public final class CorpusQueue {
      * Rates an item; the lowest penalty comes first. Apart from the constants above, each of these adds 1:
      *
      * <ul>
-     *   <li>each point of the transition's {@link Corpus.NovelTransition#rank}, which is 0 for the most novel transitions;
+     *   <li>each point of the transition's {@link Corpus.NovelTransition#rank}, which is 0 for the most novel
+     *       transitions;
      *   <li>each turn that the item has had;
      *   <li>each earlier call in its state, and every two non-default values of its start state;
      *   <li>each doubling of the cost of its program;

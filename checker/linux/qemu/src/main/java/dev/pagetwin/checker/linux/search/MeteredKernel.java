@@ -35,8 +35,8 @@ public final class MeteredKernel {
     private static final int LATENCY_DELAY = 3000;
 
     /**
-     * The program that measures {@link #measureInterruptLatency}. Each of its races is an mmap against a sleep. The mmap populates 64
-     * pages, so that it is still running when the interrupt arrives.
+     * The program that measures {@link #measureInterruptLatency}. Each of its races is an mmap against a sleep. The
+     * mmap populates 64 pages, so that it is still running when the interrupt arrives.
      */
     private static final Program LATENCY_RACES = Program.parse("setup pages=64"
             + ("; mmap len=64 populate=yes race=1 delay=" + LATENCY_DELAY + "; sleep").repeat(LATENCY_SAMPLES));

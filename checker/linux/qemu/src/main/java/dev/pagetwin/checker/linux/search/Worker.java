@@ -35,7 +35,8 @@ public final class Worker implements Stop {
     private final Kernels kernels;
     private final Stop stop;
     /**
-     * Runs programs on the kernel under test. Each job wraps it in a new {@link MeteredKernel}, which counts that job's work.
+     * Runs programs on the kernel under test. Each job wraps it in a new {@link MeteredKernel}, which counts that job's
+     * work.
      */
     private final Runner testedRunner;
     /** Runs programs on the base. Null if the search has no base. */

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds a covering array for {@link ValidStartStates#covering}: a short list of start states in which each valid pair of
- * values, such as {@code folio=pmd} with {@code place=swap}, occurs at least once. Some triples are covered too; see
+ * Builds a covering array for {@link ValidStartStates#covering}: a short list of start states in which each valid pair
+ * of values, such as {@code folio=pmd} with {@code place=swap}, occurs at least once. Some triples are covered too; see
  * {@link ValueCombinations}. The algorithm is greedy:
  *
  * <ol>

@@ -14,7 +14,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * (small, mthp, pmd...). A {@link StartState} has one {@link Value} of each dimension. Each dimension is a section of
  * the resource {@code dimensions.txt}, whose header describes the format.
  *
- * @param describesPage whether it describes the page itself, so that triples of such values are tested, and not only pairs
+ * @param describesPage whether it describes the page itself, so that triples of such values are tested, and not only
+ *     pairs
  * @param rare whether its non-default values are slow or weaken the checks, and so are used only to cover a pair
  * @param values the default first
  */

@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Lists every {@link Move} that the search knows, generated from the {@link CallTable}. {@link AvailableMoves} selects from
- * this catalog the moves that are possible in one state.
+ * Lists every {@link Move} that the search knows, generated from the {@link CallTable}. {@link AvailableMoves} selects
+ * from this catalog the moves that are possible in one state.
  *
  * <p>Each type of call appears with its default arguments, and in <em>variants</em> that differ from these in one flag
  * or mode. For example, mremap appears as {@code mremap} and as {@code mremap dontunmap=yes}, each on the whole folio

@@ -15,8 +15,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * sources of tests use it to vary their states. Immutable.
  *
  * <p>Not all values of a start state go together: {@code file=disk} needs {@code tags=none}, for example. A state is
- * valid if none of the {@link ValueConflicts} of its values applies. {@link #nearestWith} is a small constraint solver, which
- * resolves conflicts by backtracking.
+ * valid if none of the {@link ValueConflicts} of its values applies. {@link #nearestWith} is a small constraint solver,
+ * which resolves conflicts by backtracking.
  */
 public final class ValidStartStates {
     private final ValueConflicts conflicts;

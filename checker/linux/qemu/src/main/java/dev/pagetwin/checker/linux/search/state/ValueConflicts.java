@@ -15,8 +15,8 @@ import java.util.Map;
 
 /**
  * Lists the reasons why a {@link Dimension.Value}, such as {@code folio=pmd}, cannot be part of a start state on one
- * kernel. {@link ValidStartStates} uses the list to tell valid states from invalid ones. A conflict comes from one of three
- * places:
+ * kernel. {@link ValidStartStates} uses the list to tell valid states from invalid ones. A conflict comes from one of
+ * three places:
  *
  * <ul>
  *   <li>a {@code needs} line of {@code dimensions.txt};

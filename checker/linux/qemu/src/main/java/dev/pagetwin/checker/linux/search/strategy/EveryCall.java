@@ -19,8 +19,8 @@ import java.util.Set;
 
 /**
  * The breadth-first search of {@code explore}. In each state it makes all {@link AvailableMoves}. The states
- * after the {@link AvailableMoves#stateChanging} join the frontier, unless an equal state was reached before. A test has at most
- * {@code depth} moves.
+ * after the {@link AvailableMoves#stateChanging} join the frontier, unless an equal state was reached before. A test
+ * has at most {@code depth} moves.
  */
 final class EveryCall extends TransitionSource {
     /** States with the same start and the same {@link JobResult.TestedTransition#key} count as one. */

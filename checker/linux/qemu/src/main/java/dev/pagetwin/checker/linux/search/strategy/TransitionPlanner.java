@@ -26,8 +26,8 @@ import java.util.function.Predicate;
  * Chooses the calls that the directed search tests in a state of memory. Its aim is to try each call in states of each
  * kind, while the call still runs the patch.
  *
- * <p>The {@link TransitionSource}s share one planner. It remembers how often each call has been planned with each property
- * of a start state, such as {@code folio=pmd}, so that the sources do not repeat each other.
+ * <p>The {@link TransitionSource}s share one planner. It remembers how often each call has been planned with each
+ * property of a start state, such as {@code folio=pmd}, so that the sources do not repeat each other.
  */
 final class TransitionPlanner {
     /**
