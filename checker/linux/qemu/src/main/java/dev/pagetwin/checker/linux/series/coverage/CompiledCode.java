@@ -82,7 +82,7 @@ final class CompiledCode {
                         && !isCompiledWhenever(file, other, unit.first()));
     }
 
-    /** Returns the {@code #if} armes of a file, which tell the lines that the preprocessor has left out. */
+    /** Returns the {@code #if} arms of a file, which tell the lines that the preprocessor has left out. */
     Conditionals conditionals(SourceFile file) {
         return conditionalsByPath.computeIfAbsent(file.path(), unused -> Conditionals.of(file, table, tree.enabledOptions()));
     }

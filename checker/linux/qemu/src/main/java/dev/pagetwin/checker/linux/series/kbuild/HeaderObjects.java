@@ -114,7 +114,7 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
         }
 
         ObjectSet set = workspace.activeSet();
-        Preprocessor patchedPreprocessor = new Preprocessor(make, set.directory().resolve("preprocessed"), /* version= */ "");
+        Preprocessor patchedPreprocessor = new Preprocessor(make, set.directory().resolve("preprocessed"), /* versionKey= */ "");
         HeaderComparison comparison = new HeaderComparison(basePreprocessor, patchedPreprocessor, changed);
         Map<String, byte[]> reusable = comparison.findReusable(readers);
         Directories.delete(patchedPreprocessor.directory());

@@ -44,7 +44,7 @@ public final class Snapshot {
     private @Nullable SortedMap<String, String> digestByPath;
 
     /**
-     * Lists a tree's files, and returns the snapshot of the tree as it is on disk.
+     * Lists a tree's files, to make the snapshot of the tree as it is on disk.
      *
      * @param index a directory that remembers this tree's digests between runs
      */

@@ -25,15 +25,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class PatchedTree {
     private final Path root;
-    private final List<String> inputs;
-    private final Set<String> options;
+    private final List<String> compiledPaths;
+    private final Set<String> enabledOptions;
     private final Map<String, String> patchedTexts = new HashMap<>();
     private final Map<String, SourceFile> patchedFiles = new HashMap<>();
     private final Map<String, String> unpatchedTexts = new HashMap<>();
     private final Map<String, SourceFile> unpatchedFiles = new HashMap<>();
     private final Build build;
     private final Toolchain tools;
-    private @Nullable KernelCallGraph references;
+    private @Nullable KernelCallGraph callGraph;
 
     /** {@code root} is the user's tree, and {@code build} is the patched kernel. */
     public PatchedTree(Path root, Series series, Build build, Toolchain tools) {
@@ -45,12 +45,12 @@ public final class PatchedTree {
         series.changes().forEach(change -> unpatchedTexts.put(change.path(), change.before()));
         Set<String> changed =
                 series.changes().stream().map(Series.FileChange::path).collect(Collectors.toSet());
-        inputs = build.inputs().stream()
+        compiledPaths = build.inputs().stream()
                 .sorted()
                 .sorted(Comparator.comparingInt(path -> searchRank(path, changed)))
                 .toList();
         // A line of the config is CONFIG_NAME=value. Options that are built as modules count as not set.
-        options = Directories.text(build.config())
+        enabledOptions = Directories.text(build.config())
                 .lines()
                 .filter(line -> line.startsWith("CONFIG_") && !line.endsWith("=m"))
                 .map(line -> line.split("=")[0])
@@ -70,20 +70,20 @@ public final class PatchedTree {
 
     /** The sources and headers that the build has read: changed ones first, then memory management. */
     public List<String> compiledPaths() {
-        return inputs;
+        return compiledPaths;
     }
 
     /** The config options that are set, apart from modules. */
     public Set<String> enabledOptions() {
-        return options;
+        return enabledOptions;
     }
 
     /** Returns the kernel's call graph, which is decoded on the first call. */
     public KernelCallGraph callGraph() {
-        KernelCallGraph known = references;
+        KernelCallGraph known = callGraph;
         if (known == null) {
             known = KernelCallGraph.of(build, tools);
-            references = known;
+            callGraph = known;
         }
         return known;
     }
@@ -100,7 +100,7 @@ public final class PatchedTree {
 
     /** Returns the first {@code limit} compiled C and assembly files whose text contains a name. */
     public List<SourceFile> filesMentioning(String name, int limit) {
-        return inputs.stream()
+        return compiledPaths.stream()
                 .filter(path -> text(path).contains(name) && SourceFile.isSource(path))
                 .limit(limit)
                 .map(this::patchedFile)
