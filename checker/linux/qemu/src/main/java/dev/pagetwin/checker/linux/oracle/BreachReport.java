@@ -1,11 +1,14 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import dev.pagetwin.checker.common.text.Phrases;
+import static dev.pagetwin.checker.linux.oracle.wording.MmuPhrases.describeEntry;
+import static dev.pagetwin.checker.linux.oracle.wording.MmuPhrases.describeTlb;
+import static dev.pagetwin.checker.linux.oracle.wording.MmuPhrases.hex;
+
 import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
+import dev.pagetwin.checker.linux.oracle.wording.MmuPhrases;
 import dev.pagetwin.spec.monitor.Breach;
 import dev.pagetwin.spec.monitor.Descriptor;
 import dev.pagetwin.spec.monitor.MmuEvent;
-import dev.pagetwin.spec.monitor.MmuEvent.Entry;
 import dev.pagetwin.spec.monitor.MmuEvent.Filled;
 import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
 import dev.pagetwin.spec.monitor.MmuEvent.Stored;
@@ -32,16 +35,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *    TLB may hold: frame 0x4a2 dirty
  * </pre>
  *
- * <p>A <i>shortfall</i> is the reason why a flush has not removed the old translation. In Arm's terms, a TLBI is the
- * instruction that invalidates TLB entries, a DSB is the barrier that waits for it, and an ASID names an address space.
- * A <i>walk cache</i> is the part of a TLB that holds upper page table entries. A <i>frame</i> is a physical page, and
- * <i>tags</i> are its MTE memory tags.
- *
- * <p>{@code breach.store()} is the central store, with the entry before it in {@code was()} and the entry after it in
- * {@code now()}. Null stands for an invalid entry. {@code breach.other()} is the event that came too early or too late
- * for the store, such as the reuse of the frame; it may be null. {@code breach.shortfall()} is null if the broken rule
- * is not about flushes. {@code breach.flush()} is the TLBI that came closest to removing the old translation, or null
- * if there was no TLBI.
+ * <p>Besides the store, a {@link Breach} may have a <i>shortfall</i>, which is the reason why no flush has removed the
+ * old translation, and one <i>other</i> event that came too early or too late, such as the reuse of the frame.
  */
 public final class BreachReport {
     // The positions in a recorded stack.
@@ -50,14 +45,14 @@ public final class BreachReport {
     private static final int FIRST_RETURN_ADDRESS = 2;
 
     // The labels of an event's second and third line.
-    private static final String TABLE = "   page table: ";
-    private static final String TLB = "   TLB may hold: ";
+    private static final String TABLE_LABEL = "   page table: ";
+    private static final String TLB_LABEL = "   TLB may hold: ";
 
     /**
      * Matches the three lines of an event in a finished report, for {@link #events}. The groups are its description,
      * the page table entry and the TLB's contents.
      */
-    private static final Pattern EVENT = Pattern.compile("(?m)^\\d+\\. (.*)\n" + TABLE + "(.*)\n" + TLB + "(.*)");
+    private static final Pattern EVENT = Pattern.compile("(?m)^\\d+\\. (.*)\n" + TABLE_LABEL + "(.*)\n" + TLB_LABEL + "(.*)");
 
     /**
      * One event of a report, and the state after it.
@@ -84,7 +79,7 @@ public final class BreachReport {
     private final Function<MmuEvent, MmuTrace.Origin> origins;
 
     private final Symbols symbols;
-    private final int pageSize;
+    private final MmuPhrases phrases;
 
     /** The lines of the report so far. */
     private final List<String> lines = new ArrayList<>();
@@ -96,7 +91,7 @@ public final class BreachReport {
         this.breach = breach;
         this.origins = origins;
         this.symbols = symbols;
-        this.pageSize = origins.apply(breach.store()).pageSize();
+        this.phrases = new MmuPhrases(origins.apply(breach.store()).pageSize());
     }
 
     /** Returns the failure for a breach. Its title has the rule, and the function that made the wrong store. */
@@ -106,9 +101,9 @@ public final class BreachReport {
         MmuEvent other = breach.other();
         int otherCall =
                 other == null ? storeOrigin.call() : origins.apply(other).call();
-        // The failure belongs to the later of the two events' calls. The call number 0 means that an event lies outside
-        // the program's calls. If either number is 0, the call of the second event, otherCall, counts.
-        boolean isOutsideCalls = otherCall == 0 || storeOrigin.call() == 0;
+        // The failure belongs to the later of the two events' calls. If an event lies outside the program's calls, the
+        // two cannot be ordered, and the other event counts.
+        boolean isOutsideCalls = otherCall == Failure.NO_CALL || storeOrigin.call() == Failure.NO_CALL;
         int call = isOutsideCalls ? otherCall : Math.max(otherCall, storeOrigin.call());
         return Failure.ofBreach(
                 breach.rule().title(),
@@ -157,7 +152,7 @@ public final class BreachReport {
         addEventBeforeStore(describeEntry(store.was()));
         addEvent(
                 store,
-                describe(store),
+                phrases.describeStore(store, breach.rule()),
                 describeEntry(store.now()) + "; was " + describeEntry(store.was()),
                 describeTlb(store.was(), store.now()));
         // If the second event of the breach is the store itself, the store alone breaks the rule, and nothing follows.
@@ -174,7 +169,7 @@ public final class BreachReport {
      */
     private void addEventBeforeStore(String oldEntry) {
         MmuEvent other = breach.other();
-        // With a shortfall, a fill is instead the reuse of the frame, which comes after the store.
+        // If a flush has fallen short, new data means that the frame is reused. That happens after the store.
         if (breach.shortfall() == null && other instanceof Filled fill) {
             addEvent(fill, "frame " + hex(fill.frame()) + " gets new data, and no tags", oldEntry, oldEntry);
         } else if (breach.rule() == MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
@@ -190,13 +185,13 @@ public final class BreachReport {
         String staleTlb = describeTlb(store.was(), store.now());
         if (shortfall != null) {
             Invalidated flush = breach.flush();
-            addEvent(flush, describe(shortfall, flush), table, staleTlb);
+            addEvent(flush, phrases.describeShortfall(shortfall, flush), table, staleTlb);
         }
         if (other instanceof Stored second) {
             // A second store has come too early. The old translation can still be in a TLB only if a flush has fallen
             // short.
             Descriptor staleEntry = shortfall == null ? null : store.was();
-            addEvent(second, describe(second), describeEntry(second.now()), describeTlb(staleEntry, second.now()));
+            addEvent(second, phrases.describeStore(second, breach.rule()), describeEntry(second.now()), describeTlb(staleEntry, second.now()));
         } else if (breach.rule() != MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
             // The tags are written only after the frame is mapped. For BARRIER_AFTER_TAGS they are written before the
             // store, and addEventBeforeStore() has added that event.
@@ -228,7 +223,7 @@ public final class BreachReport {
      */
     private void addEvent(@Nullable MmuEvent event, String description, String table, String tlb) {
         eventCount++;
-        lines.addAll(List.of(eventCount + ". " + description, TABLE + table, TLB + tlb));
+        lines.addAll(List.of(eventCount + ". " + description, TABLE_LABEL + table, TLB_LABEL + tlb));
         long[] stack = event == null ? new long[0] : origins.apply(event).stack();
         for (int i = 0; i < stack.length; i++) {
             if (i == LINK_REGISTER && isLinkRegisterRedundant(stack)) {
@@ -249,101 +244,5 @@ public final class BreachReport {
         boolean pointsIntoSameFunction = symbols.function(link).equals(symbols.function(stack[PROGRAM_COUNTER]));
         boolean repeatsReturnAddress = stack.length > FIRST_RETURN_ADDRESS && link == stack[FIRST_RETURN_ADDRESS];
         return pointsIntoSameFunction || repeatsReturnAddress;
-    }
-
-    /** Describes a store, as in "a store clears the PTE of 0x1000 in ASID 2". */
-    private String describe(Stored store) {
-        Entry entry = store.entry();
-        String subject = breach.rule() == MmuRule.NO_LOST_DIRTY_BIT ? "a plain store" : "a store";
-        return subject + " " + verb(store) + " " + level(entry) + " of " + hex(entry.page() * pageSize) + " in ASID "
-                + entry.asid();
-    }
-
-    private static String verb(Stored store) {
-        if (store.now() == null) {
-            return "clears";
-        }
-        return store.was() == null ? "sets" : "changes";
-    }
-
-    /** Names the level of an entry by the number of pages that it covers. */
-    private String level(Entry entry) {
-        if (entry.pages() == 1) {
-            return "the PTE";
-        }
-        int ptesPerTable = pageSize / Long.BYTES;
-        return entry.pages() == ptesPerTable ? "the PMD" : "an upper entry";
-    }
-
-    /** Says why a TLB invalidation does not remove the stale translation. */
-    private String describe(Breach.Shortfall shortfall, @Nullable Invalidated flush) {
-        String tlbi = flush == null ? "" : "a TLBI of " + scope(flush) + " ";
-        return switch (shortfall) {
-            case NO_TLBI -> "no TLBI follows";
-            case OTHER_ASID -> tlbi + "is for another address space";
-            case OTHER_ADDRESS -> tlbi + "does not cover it";
-            case OTHER_LEVEL -> tlbi + "has a hint for another level";
-            case LAST_LEVEL_ONLY -> tlbi + "spares the walk caches";
-            case LOCAL_ONLY -> tlbi + "spares the other CPU, which has run this process";
-            case NO_DSB_BEFORE -> tlbi + "has no DSB between the store and itself";
-            case NO_DSB_AFTER -> tlbi + "has no DSB after it";
-        };
-    }
-
-    /** Describes the pages and the address space that a TLB invalidation covers. */
-    private String scope(Invalidated flush) {
-        String space = flush.asid() == Invalidated.ANY ? "every ASID" : "ASID " + flush.asid();
-        boolean coversAllPages = flush.end() == Long.MAX_VALUE;
-        if (coversAllPages) {
-            return space;
-        }
-        long pages = Math.max(0, flush.end() - flush.first());
-        return Phrases.count(pages, "page") + " at " + hex(flush.first() * pageSize) + " in " + space;
-    }
-
-    /**
-     * Describes what a TLB may hold: the old entry, the present entry, or both. An invalid (null) entry is never in a
-     * TLB.
-     */
-    private static String describeTlb(@Nullable Descriptor old, @Nullable Descriptor now) {
-        if (old == null) {
-            return describeEntry(now);
-        }
-        return now == null ? describeEntry(old) : describeEntry(old) + "; and " + describeEntry(now);
-    }
-
-    /** Describes a page table entry, as in "frame 0x4a2 dirty tagged". Null stands for an invalid entry. */
-    private static String describeEntry(@Nullable Descriptor entry) {
-        if (entry == null) {
-            return "nothing";
-        }
-        if (entry.table()) {
-            return "table " + hex(entry.frame());
-        }
-        return "frame " + hex(entry.frame())
-                + " " + permission(entry)
-                + (entry.softwareDirty() && !entry.dirty() ? " sw-dirty" : "")
-                + (entry.executable() ? " exec" : "")
-                + (entry.young() ? "" : " old")
-                + (entry.tagged() ? " tagged" : "")
-                + (entry.contiguous() ? " cont" : "");
-    }
-
-    /**
-     * The access that an entry gives to user space. A writable entry is called "dirty" if hardware has marked it as
-     * written, and otherwise "clean".
-     */
-    private static String permission(Descriptor entry) {
-        if (!entry.user()) {
-            return "no-access";
-        }
-        if (entry.dirty()) {
-            return "dirty";
-        }
-        return entry.writable() ? "clean" : "read-only";
-    }
-
-    private static String hex(long number) {
-        return "0x" + Long.toHexString(number);
     }
 }

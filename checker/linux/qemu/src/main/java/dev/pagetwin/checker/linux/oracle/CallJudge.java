@@ -32,14 +32,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>If a step cannot be judged, for example because the OOM killer has ended a process, the run is <i>abandoned</i>:
- * it neither passes nor fails. The <i>executor</i> is our program in the guest that makes the calls. A program's
- * <i>setup</i> has its settings, and counts as call 0. An <i>unchecked</i> program may make calls that the
- * specification does not define, so its results are not judged.
+ * it neither passes nor fails. The <i>executor</i> is our program in the guest that makes the calls.
  *
  * <p>A search pauses a program and continues it with many different calls. So the judgement of a paused trace is cached
  * as a {@link Prefix}, and only the new steps are judged.
  */
 final class CallJudge {
+    /** The number under which a trace has the result of the program's setup, which applies its settings. */
+    private static final int SETUP_CALL = 0;
+
     private static final int SIGKILL = 9;
 
     // The results of a system call that has failed with these errors.
@@ -48,7 +49,7 @@ final class CallJudge {
     private static final long EFAULT = -14;
 
     /** The errors that a call may rightly return if the program has asked for a memory limit or for I/O errors. */
-    private static final Set<Long> SHORTAGES = Set.of(EIO, ENOMEM, EFAULT);
+    private static final Set<Long> SHORTAGE_ERRORS = Set.of(EIO, ENOMEM, EFAULT);
 
     private final Program program;
     private final Trace trace;
@@ -58,11 +59,10 @@ final class CallJudge {
     /** The cached judgement of each paused trace. */
     private final Map<Trace, Prefix> prefixes;
 
-    /** See {@link #checksMade()}. */
     private final Map<String, Long> checksMade = new HashMap<>();
 
     /** The first steps of the program that have passed so far. It grows with each step. */
-    private Prefix passedPrefix;
+    private Prefix passed;
 
     /**
      * The judgement of the first steps of a program, all of which have passed.
@@ -90,9 +90,9 @@ final class CallJudge {
         Trace earlier = trace.earlier();
         Prefix cached = earlier == null ? null : prefixes.get(earlier);
         if (cached != null && cached.oracle().memory().setup().equals(program.setup())) {
-            this.passedPrefix = cached;
+            this.passed = cached;
         } else {
-            this.passedPrefix = new Prefix(
+            this.passed = new Prefix(
                     /* steps= */ 0, /* calls= */ 0, SyscallOracle.initial(program.setup()), /* tables= */ null);
         }
     }
@@ -105,9 +105,9 @@ final class CallJudge {
         return checksMade;
     }
 
-    /** Judges the setup, which is call 0, and then each step that has not passed yet. */
+    /** Judges the setup, and then each step that has not passed yet. */
     Outcome judge() {
-        Trace.Completion setup = trace.completion(0);
+        Trace.Completion setup = trace.completion(SETUP_CALL);
         // The setup has not returned, or has failed.
         if (setup == null || setup.seen().result() != 0) {
             if (!trace.errors().isEmpty()) {
@@ -119,7 +119,7 @@ final class CallJudge {
             return abandoned("the kernel refused the setup" + error + (needsRam ? "; it needs ram=gigantic" : ""));
         }
         List<Step> steps = program.steps();
-        for (Step step : steps.subList(passedPrefix.steps(), steps.size())) {
+        for (Step step : steps.subList(passed.steps(), steps.size())) {
             Outcome earlyEnd = judgeStep(step);
             if (earlyEnd != null) {
                 return earlyEnd;
@@ -129,21 +129,21 @@ final class CallJudge {
             return abandonedByExecutor();
         }
         if (trace.end() == Trace.End.PAUSED) {
-            prefixes.put(trace, passedPrefix);
+            prefixes.put(trace, passed);
         }
-        return new Outcome(program, trace, passedPrefix.calls(), /* failures= */ List.of(), /* abandoned= */ null);
+        return new Outcome(program, trace, passed.calls(), /* failures= */ List.of(), /* abandoned= */ null);
     }
 
     /** Returns the outcome if the judgement ends at this step, or null if the step has passed. */
     private @Nullable Outcome judgeStep(Step step) {
-        // The results of an unchecked program are not judged. But a failed fork must end the run, since later calls
-        // need the child.
-        if (program.setup().has(Arg.UNCHECKED) && forkFailed(step)) {
+        // An UNCHECKED program may make calls that the specification does not define, so its results are not judged.
+        // But a failed fork must end the run, since later calls need the child.
+        if (program.setup().has(Arg.UNCHECKED) && hasFailedFork(step)) {
             return abandoned("fork failed");
         }
         List<Observation> observations = new ArrayList<>();
         for (Call call : step.calls()) {
-            Trace.Completion completion = trace.completion(nextCall() + observations.size());
+            Trace.Completion completion = trace.completion(nextCallNumber() + observations.size());
             if (completion == null) {
                 return judgeMissingResult();
             }
@@ -156,7 +156,7 @@ final class CallJudge {
             observations.add(completion.seen());
         }
         try {
-            SyscallOracle oracleAfterStep = passedPrefix.oracle().after(step, observations);
+            SyscallOracle oracleAfterStep = passed.oracle().after(step, observations);
             return judgePageTables(step, oracleAfterStep);
         } catch (Violation violation) {
             return outcomeOfViolation(step, violation);
@@ -168,42 +168,41 @@ final class CallJudge {
      * passed, and returns null.
      */
     private @Nullable Outcome judgePageTables(Step step, SyscallOracle oracle) {
-        PageTables before = passedPrefix.tables();
+        PageTables before = passed.tables();
         if (before != null) {
-            // This only feeds the statistics. Reading a page tests some invariant, and the state of the page's PTE
-            // before the step tells which invariant.
+            // For the statistics only: a read tests a different invariant for each state that the page's PTE was in.
             before.count(step.first(), this::countCheck);
         }
         // The raw page table entries of the process that has made the step's first call; null if they are not to be
         // checked, or were not reported.
-        long[] descriptors = checksPageTables ? trace.pageTables(nextCall()) : null;
+        long[] descriptors = checksPageTables ? trace.pageTables(nextCallNumber()) : null;
         PageTables after = null;
         if (descriptors != null) {
             after = new PageTables(descriptors, oracle.memory(), step.first().mm(), pageSize);
-            Failure failure = after.check(nextCall(), this::countCheck);
+            Failure failure = after.check(nextCallNumber(), this::countCheck);
             if (failure != null) {
                 return failed(failure);
             }
         }
-        Failure paging = PagingRules.check(program, trace, nextCall(), oracle.memory());
+        Failure paging = PagingRules.check(program, trace, nextCallNumber(), oracle.memory());
         if (paging != null) {
             return failed(paging);
         }
-        int calls = passedPrefix.calls() + step.calls().size();
+        int calls = passed.calls() + step.calls().size();
         // The specification cannot follow the VMAs of an unchecked program, so its page tables are not kept.
         boolean knowsVmas = !program.setup().has(Arg.UNCHECKED);
-        passedPrefix = new Prefix(passedPrefix.steps() + 1, calls, oracle, knowsVmas ? after : null);
+        passed = new Prefix(passed.steps() + 1, calls, oracle, knowsVmas ? after : null);
         return null;
     }
 
     /** The number of the first call that has not passed yet, from 1. */
-    private int nextCall() {
-        return passedPrefix.calls() + 1;
+    private int nextCallNumber() {
+        return passed.calls() + 1;
     }
 
     /** Counts one check of an invariant, unless an earlier part of a paused trace has counted it already. */
     private void countCheck(String invariant) {
-        if (nextCall() >= trace.firstCall()) {
+        if (nextCallNumber() >= trace.firstCall()) {
             checksMade.merge(invariant, 1L, Long::sum);
         }
     }
@@ -212,12 +211,11 @@ final class CallJudge {
      * Whether a fork in this step has failed. This looks at all calls of the step, even after a call without a result.
      * A failed fork ends the calling process, so a racing call of another thread may never return.
      */
-    private boolean forkFailed(Step step) {
+    private boolean hasFailedFork(Step step) {
         for (int i = 0; i < step.calls().size(); i++) {
-            Trace.Completion completion = trace.completion(nextCall() + i);
-            if (step.calls().get(i).type() == CallType.FORK
-                    && completion != null
-                    && completion.seen().result() < 0) {
+            Trace.Completion completion = trace.completion(nextCallNumber() + i);
+            boolean hasFailed = completion != null && completion.seen().result() < 0;
+            if (step.calls().get(i).type() == CallType.FORK && hasFailed) {
                 return true;
             }
         }
@@ -228,28 +226,33 @@ final class CallJudge {
     private Outcome outcomeOfViolation(Step step, Violation violation) {
         // violation.call() is the index of the call within the step.
         Call call = step.calls().get(violation.call());
-        int number = nextCall() + violation.call();
-        String shortage = excusedByShortage(call, violation.mismatch());
+        int number = nextCallNumber() + violation.call();
+        String shortage = whyShortageExcuses(call, violation.mismatch());
         if (shortage != null) {
             return abandoned(shortage);
         }
         // Some calls exist only to test a promise, that is, one documented guarantee of the kernel.
         Promise promise = Promise.testedBy(call);
         if (promise != null) {
-            return failed(Failure.breaking(promise, violation, number));
+            String message = violation.getMessage() + ". The promise: " + promise.text();
+            return failed(Failure.ofWrongValue(
+                    Failure.Kind.BROKEN_PROMISE, promise.name(), number, message, violation.mismatch()));
         }
-        PageTables tables = passedPrefix.tables();
+        PageTables tables = passed.tables();
         // For a wrong read, the remark tells the state of the PTE before the read.
         String remark = tables == null ? "" : tables.explain(step.first(), violation.mismatch());
-        return failed(Failure.of(violation, number, remark));
+        // Each Violation.Kind has a Failure.Kind of the same name.
+        Failure.Kind kind = Failure.Kind.valueOf(violation.mismatch().kind().name());
+        String message = violation.getMessage() + remark;
+        return failed(Failure.ofWrongValue(kind, /* subject= */ "", number, message, violation.mismatch()));
     }
 
     /**
      * If a lack of memory or an injected I/O error explains a call's unexpected error, returns the reason for
      * abandoning the run. Otherwise returns null.
      */
-    private @Nullable String excusedByShortage(Call call, Violation.Mismatch mismatch) {
-        if (mismatch.kind() != Violation.Kind.WRONG_RESULT || !SHORTAGES.contains(mismatch.found())) {
+    private @Nullable String whyShortageExcuses(Call call, Violation.Mismatch mismatch) {
+        if (mismatch.kind() != Violation.Kind.WRONG_RESULT || !SHORTAGE_ERRORS.contains(mismatch.found())) {
             return null;
         }
         // Released kernels leak hugetlb reservations, so the pool can run out. The leak check reports that bug
@@ -279,16 +282,16 @@ final class CallJudge {
             return abandoned("the program did not run to its end");
         }
         // The wait status of a killed process is the number of the signal.
-        if (trace.waitStatus() == SIGKILL
-                && (program.uses(Arg.LIMIT) || trace.console().contains("Out of memory"))) {
+        boolean wasKilled = trace.waitStatus() == SIGKILL;
+        if (wasKilled && (program.uses(Arg.LIMIT) || trace.console().contains("Out of memory"))) {
             return abandoned("the OOM killer ended a process");
         }
         return failed(
-                Failure.of(Failure.Kind.PROCESS_DIED, nextCall(), "a process " + Signals.ending(trace.waitStatus())));
+                Failure.of(Failure.Kind.PROCESS_DIED, nextCallNumber(), "a process " + Signals.ending(trace.waitStatus())));
     }
 
     private Outcome failed(Failure failure) {
-        return new Outcome(program, trace, passedPrefix.calls(), List.of(failure), /* abandoned= */ null);
+        return new Outcome(program, trace, passed.calls(), List.of(failure), /* abandoned= */ null);
     }
 
     /** After an error of the executor, the calls may not have done what the program says. */
@@ -298,6 +301,6 @@ final class CallJudge {
 
     /** The outcome of a run that neither passes nor fails. */
     private Outcome abandoned(String reason) {
-        return new Outcome(program, trace, passedPrefix.calls(), /* failures= */ List.of(), reason);
+        return new Outcome(program, trace, passed.calls(), /* failures= */ List.of(), reason);
     }
 }

@@ -3,6 +3,8 @@ package dev.pagetwin.checker.linux.oracle;
 import dev.pagetwin.checker.linux.guest.observe.Usage;
 import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -12,6 +14,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * can return an error or crash the kernel. After a crash, no further file is read.
  */
 final class CounterReader {
+    /** The cost of reading the counters, in the unit of {@link Runner#cost()}. */
+    private static final int READING_COST = 30;
+
     private final Runner runner;
     private final List<ExecutorError> errors = new ArrayList<>();
     private @Nullable Failure crash;
@@ -20,10 +25,40 @@ final class CounterReader {
         this.runner = runner;
     }
 
-    /** Returns the counters, or the crash. {@code console} is what the kernel printed while it settled. */
-    Runner.Reading read(String console) {
-        Usage usage = Usage.read(this::textOf, console, runner.vm().pageSize());
-        return new Runner.Reading(crash == null ? usage : Usage.NONE, crash);
+    /**
+     * Undoes the last program's settings, lets the kernel finish its deferred work, and reads the counters.
+     *
+     * @param neutralSetup the setup that undoes the settings. It is run as a program without calls
+     */
+    static CounterReading settleAndRead(Runner runner, Call neutralSetup) {
+        runner.addCost(READING_COST);
+        Outcome afterSetup = runner.next(new Program(neutralSetup, List.of()), /* profile= */ false);
+        if (afterSetup.crashed()) {
+            return CounterReading.ofCrash(afterSetup.failure());
+        }
+        runner.errorsBetweenPrograms().addAll(afterSetup.trace().errors());
+        Trace deferredWork = runner.vm().settle();
+        Failure crash = runner.traceJudge().findFailureOutsideCalls(deferredWork);
+        runner.errorsBetweenPrograms().addAll(deferredWork.errors());
+        return crash == null ? readSettled(runner, deferredWork.console()) : CounterReading.ofCrash(crash);
+    }
+
+    /**
+     * Reads the counters of a kernel that has finished its deferred work, and passes any errors on to the runner.
+     *
+     * @param recentConsole what the kernel has printed during that work
+     */
+    static CounterReading readSettled(Runner runner, String recentConsole) {
+        CounterReader reader = new CounterReader(runner);
+        CounterReading reading = reader.read(recentConsole);
+        runner.errorsBetweenPrograms().addAll(reader.errors());
+        return reading;
+    }
+
+    /** Returns the counters, or the crash. The caller must collect the {@link #errors}. */
+    CounterReading read(String recentConsole) {
+        Usage usage = Usage.read(this::textOf, recentConsole, runner.vm().pageSize());
+        return crash == null ? CounterReading.of(usage) : CounterReading.ofCrash(crash);
     }
 
     /** The reads that the kernel has refused. */
@@ -38,7 +73,7 @@ final class CounterReader {
         Trace trace = runner.vm().read(path);
         trace.addCoverageTo(runner.coverage());
         errors.addAll(trace.errors());
-        Failure found = Crashes.find(trace, 0, stack -> runner.symbols().stack(stack));
+        Failure found = Crashes.find(trace, Failure.NO_CALL, stack -> runner.symbols().stack(stack));
         crash = found == null ? null : found.whileReading(path);
         return trace.text();
     }

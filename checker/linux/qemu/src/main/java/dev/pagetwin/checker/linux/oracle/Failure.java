@@ -5,8 +5,6 @@ import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.litmus.syscall.Violation;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -14,13 +12,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The kind and the subject make up the {@linkplain #title title}, such as {@code WARNING in unuse_pte}, and identify
  * the failure across runs. The other components describe one occurrence. The <i>base</i> is the kernel without the
- * patch under test. A test <i>program</i> is a numbered list of calls, and a <i>counterexample file</i> saves a failing
- * program together with its failure. <i>Tags</i> are the memory tags of Arm's MTE.
+ * patch under test.
  *
- * @param subject for a crash, the function that crashed. For a leak, the name of the <i>leak counter</i>, a counter of
- *     the kernel that keeps moving when the program is repeated. For any other complaint on the console, the gist of
- *     its text. Empty for a wrong value
- * @param call the call at which the failure showed, from 1; 0 if it showed before or after the calls
+ * @param subject for a crash, the function that crashed. For a leak, the name of the counter that keeps moving,
+ *     such as a slab cache. For any other complaint on the console, the gist of its text. Empty for a wrong value
+ * @param call the number of the test program's call at which the failure showed, or {@link #NO_CALL}
  * @param message one line that says what was found and what was expected
  * @param detail the kernel's report with its stack, or empty
  * @param mismatch the wrong value that a process has observed, and what was expected; null for other failures
@@ -42,6 +38,9 @@ public record Failure(
         List<String> raceStacks,
         String rule,
         @Nullable String counterFile) {
+    /** The {@link #call} of a failure that belongs to no call. Calls are numbered from 1. */
+    public static final int NO_CALL = 0;
+
     /** The heading of the {@link #raceStacks} in reports and counterexample files. */
     public static final String RACE_SECTION = "Where the threads switch:";
 
@@ -49,7 +48,7 @@ public record Failure(
     private static final String WHILE_READING = ", while reading ";
 
     /** The words in a subject between the {@link #rule} and the function that broke it. */
-    private static final String IN_FUNCTION = " in ";
+    static final String IN_FUNCTION = " in ";
 
     /** A failure without the stacks of its races, a broken rule or a counter file. */
     public Failure(
@@ -79,7 +78,7 @@ public record Failure(
      */
     public record Identity(Kind kind, String subject) {}
 
-    /** The oracle, that is the check, which has noticed a failure. */
+    /** The check that has noticed a failure. */
     public enum Source {
         /** The check of what a process has observed: results, data, tags and signals. */
         OBSERVATION,
@@ -96,17 +95,18 @@ public record Failure(
         /** The console, or the watchdog for stalls. */
         CRASH;
 
-        /** Whether this oracle's failures name a kernel function, and have its stack. */
+        /** Whether this check's failures name a kernel function, and have its stack. */
         public boolean inKernel() {
             return this == MONITOR || this == CRASH;
         }
     }
 
     /**
-     * The kind of failure. The first seven are the <i>wrong values</i>: a process has observed something that the
-     * specification does not allow. Their names must equal the names in {@link Violation.Kind}.
+     * The kind of failure, with the check that finds it and the words with which its title begins.
      */
     public enum Kind {
+        // The wrong values: a process has observed something that the specification does not allow. The names of these
+        // kinds must equal the names in Violation.Kind.
         LOST_DATA(Source.OBSERVATION, "lost data"),
         LOST_TAGS(Source.OBSERVATION, "lost tags"),
         WRONG_DATA(Source.OBSERVATION, "wrong data"),
@@ -115,12 +115,14 @@ public record Failure(
         WRONG_RESULT(Source.OBSERVATION, "wrong result"),
         /** The amount of locked memory in {@code /proc/self/status} is wrong. */
         WRONG_VMLCK(Source.OBSERVATION, "wrong VmLck"),
+
         PROCESS_DIED(Source.OBSERVATION, "process died"),
-        // The next three kinds break the "paging rules" of the class PagingRules: a full reclaim must evict every page,
-        // and a page in a locked VMA must be mlocked.
+
+        // The broken paging rules: a full reclaim must evict every page, and a page in a locked VMA must be mlocked.
         STAYS_MAPPED(Source.OBSERVATION, "mapped page not reclaimed"),
         STAYS_CACHED(Source.OBSERVATION, "unmapped page not reclaimed"),
         NOT_MLOCKED(Source.OBSERVATION, "page not mlocked"),
+
         /**
          * The patch has changed a behaviour, which the subject names. That fails a run only if the user has stated that
          * the patch changes no behaviour.
@@ -152,24 +154,19 @@ public record Failure(
         private final Source source;
 
         /** The words with which a title of this kind begins; empty if the title is the subject alone. */
-        private final String text;
+        private final String titleWords;
 
-        Kind(Source source, String text) {
+        Kind(Source source, String titleWords) {
             this.source = source;
-            this.text = text;
+            this.titleWords = titleWords;
         }
 
-        /** Whether a title of this kind can name a subject. The title of a wrong value or a wrong PTE never does. */
-        private boolean hasSubject() {
-            return this == BROKEN_PROMISE || (source != Source.OBSERVATION && source != Source.PAGE_TABLES);
+        Source source() {
+            return source;
         }
 
-        /** The text before the subject in a title, such as "WARNING in " or "leaked ". */
-        private String prefix() {
-            if (text.isEmpty()) {
-                return "";
-            }
-            return text + (source == Source.CRASH ? " in " : " ");
+        String titleWords() {
+            return titleWords;
         }
     }
 
@@ -179,19 +176,24 @@ public record Failure(
                 kind, /* subject= */ "", call, message, /* detail= */ "", /* mismatch= */ null, /* amount= */ 0);
     }
 
+    /** A wrong value that a process has observed. */
+    static Failure ofWrongValue(Kind kind, String subject, int call, String message, Violation.Mismatch mismatch) {
+        return new Failure(kind, subject, call, message, /* detail= */ "", mismatch, /* amount= */ 0);
+    }
+
     /** A state that breaks the invariant with this name. */
     static Failure ofInvariant(String name, int call, String message) {
-        return withRule(Kind.INVARIANT, /* subject= */ name, call, message, /* detail= */ "", /* rule= */ name);
+        return ofRule(Kind.INVARIANT, /* subject= */ name, call, message, /* detail= */ "", /* rule= */ name);
     }
 
     /** A store in a kernel function that breaks a rule for page tables and TLBs. */
     static Failure ofBreach(String rule, String function, int call, String message, String detail) {
         String subject = rule + IN_FUNCTION + function;
-        return withRule(Kind.BREACH, subject, call, message, detail, rule);
+        return ofRule(Kind.BREACH, subject, call, message, detail, rule);
     }
 
     /** A failure that may name a broken rule, and has no wrong value, amount, stacks of races or counter file. */
-    private static Failure withRule(Kind kind, String subject, int call, String message, String detail, String rule) {
+    static Failure ofRule(Kind kind, String subject, int call, String message, String detail, String rule) {
         return new Failure(
                 kind,
                 subject,
@@ -205,35 +207,6 @@ public record Failure(
                 /* counterFile= */ null);
     }
 
-    /** The failure of a call that tests a promise. */
-    static Failure breaking(Promise promise, Violation violation, int call) {
-        String message = violation.getMessage() + ". The promise: " + promise.text();
-        return new Failure(
-                Kind.BROKEN_PROMISE,
-                promise.name(),
-                call,
-                message,
-                /* detail= */ "",
-                violation.mismatch(),
-                /* amount= */ 0);
-    }
-
-    /**
-     * The failure for an observation that the specification does not allow. {@code remark} is appended to its message.
-     */
-    static Failure of(Violation violation, int call, String remark) {
-        // Each Violation.Kind has a Kind of the same name.
-        Kind kind = Kind.valueOf(violation.mismatch().kind().name());
-        return new Failure(
-                kind,
-                /* subject= */ "",
-                call,
-                violation.getMessage() + remark,
-                /* detail= */ "",
-                violation.mismatch(),
-                /* amount= */ 0);
-    }
-
     /**
      * Parses the title of a failure, as a counterexample file stores it. This is the inverse of {@link #source()} and
      * {@link #title()}. The result has only a kind, a subject and a rule.
@@ -241,24 +214,7 @@ public record Failure(
      * @throws IllegalArgumentException if no kind of this source has such a title
      */
     public static Failure titled(Source source, String title) {
-        List<Kind> kinds =
-                Stream.of(Kind.values()).filter(kind -> kind.source == source).toList();
-        // Take the first kind that fits. A kind with an empty text fits any title, so it is declared after the other
-        // kinds of its source.
-        for (Kind kind : kinds) {
-            if (title.equals(kind.text)) {
-                return of(kind, /* call= */ 0, /* message= */ "");
-            }
-            if (title.startsWith(kind.prefix()) && kind.hasSubject()) {
-                String subject = title.substring(kind.prefix().length());
-                boolean namesRule = kind == Kind.BREACH || kind == Kind.INVARIANT;
-                // The subject of a breach is "RULE in FUNCTION", and the subject of an invariant is the rule alone.
-                String rule = namesRule ? subject.split(IN_FUNCTION, 2)[0] : "";
-                return withRule(kind, subject, /* call= */ 0, /* message= */ "", /* detail= */ "", rule);
-            }
-        }
-        throw new IllegalArgumentException("found " + title + ", expected "
-                + kinds.stream().map(kind -> kind.text).collect(Collectors.joining(", ")));
+        return FailureTitles.parse(source, title);
     }
 
     public Source source() {
@@ -267,7 +223,7 @@ public record Failure(
 
     /** The name of the failure, such as {@code lost tags} or {@code WARNING in unuse_pte}. */
     public String title() {
-        return subject.isEmpty() ? kind.text : kind.prefix() + subject;
+        return FailureTitles.format(kind, subject);
     }
 
     public Identity identity() {
@@ -290,23 +246,18 @@ public record Failure(
         boolean harmless = switch (kind) {
             case LOST_DATA, LOST_TAGS, WRONG_RESULT, BROKEN_PROMISE, CHANGE, REGRESSION -> true;
             // A page that is merely not reclaimed or not mlocked is harmless as well.
-            default -> breaksPagingRule();
+            default -> PagingRules.isBroken(this);
         };
         return crashed() || !harmless;
     }
 
     /**
      * Whether this counts as a failure only if the base kernel does not fail in the same way. Confirming the failure
-     * then takes a run on both kernels. A broken paging rule is such a failure, since released kernels sometimes break
-     * these rules too.
+     * then takes a run on both kernels. A page that is not reclaimed or not mlocked is such a failure, since that
+     * sometimes happens on released kernels too.
      */
     public boolean isRelativeToBase() {
-        return kind == Kind.REGRESSION || (breaksPagingRule() && !crashed());
-    }
-
-    /** Whether a page was not reclaimed or not mlocked although the paging rules demand it. */
-    private boolean breaksPagingRule() {
-        return PagingRules.isBroken(this);
+        return kind == Kind.REGRESSION || (PagingRules.isBroken(this) && !crashed());
     }
 
     /**
@@ -322,7 +273,7 @@ public record Failure(
         return new Failure(
                 kind,
                 subject,
-                /* call= */ 0,
+                NO_CALL,
                 message,
                 detail,
                 /* mismatch= */ null,
@@ -358,14 +309,14 @@ public record Failure(
         return start < 0 ? null : safePathOrNull(message.substring(start + WHILE_READING.length()));
     }
 
-    /** Returns a path only if it is absolute and needs no quoting in C. */
+    /** Returns a path only if it is absolute and needs no quoting in C, such as {@code /proc/slabinfo}. */
     private static @Nullable String safePathOrNull(String path) {
         return path.matches("/[\\w/.-]+") ? path : null;
     }
 
-    /** Returns a copy with another call number. Calls count from 1, and 0 means no call. */
-    public Failure at(int other) {
-        return new Failure(kind, subject, other, message, detail, mismatch, amount, raceStacks, rule, counterFile);
+    /** Returns a copy with another call number.   */
+    public Failure at(int otherCall) {
+        return new Failure(kind, subject, otherCall, message, detail, mismatch, amount, raceStacks, rule, counterFile);
     }
 
     /** Returns a copy whose detail is the report of a crash that came after this failure. */
@@ -417,10 +368,10 @@ public record Failure(
         if (kind == Kind.REPORT && message.startsWith(subject)) {
             // For a REPORT, the title and the message both come from the kernel's console line. Here the message
             // already starts with the title, so the title is not repeated.
-            return message + (call > 0 ? ", at call " + call : "");
+            return message + (call > NO_CALL ? ", at call " + call : "");
         }
         // If instead the title starts with the message, the message is not repeated.
         boolean titleContainsMessage = kind == Kind.REPORT && subject.startsWith(message);
-        return title() + (call > 0 ? " at call " + call : "") + (titleContainsMessage ? "" : ": " + message);
+        return title() + (call > NO_CALL ? " at call " + call : "") + (titleContainsMessage ? "" : ": " + message);
     }
 }

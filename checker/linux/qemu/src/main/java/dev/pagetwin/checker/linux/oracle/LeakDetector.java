@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.guest.observe.Usage;
-import dev.pagetwin.checker.linux.oracle.Runner.Reading;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -16,132 +15,141 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Finds leaks by repeating programs and watching the kernel's leak counters, such as the objects of a slab cache.
+ * {@link Runner#leakDetector} makes a detector for a list of programs, and one <i>round</i> runs each of them once.
  *
- * <p>A <i>reading</i> is one look at all counters, after the kernel has finished its deferred work. A counter
- * <i>drifts</i> if it has moved between two readings. One drift proves nothing, since it may be a cache that fills. So:
+ * <p>A counter <i>drifts</i> if it has moved between two readings. One drift proves nothing, since it may be a cache
+ * that fills. So:
  *
  * <ol>
- *   <li>After the first run, the counters are compared with the counters of an <i>idle</i> kernel, which has run only a
- *       setup and no calls.
- *   <li>While some counter drifts, the programs run again, and the counters are read again.
+ *   <li>After the first round, the counters are compared with those of a kernel that has run a setup and no calls.
+ *   <li>While some counter drifts, further rounds are run, and the counters are read again.
  *   <li>A counter that stands still once is dropped. The counters that remain show a leak.
  * </ol>
+ *
+ * <p>Like a {@link Runner}, the methods throw {@link Runner.Crash} if the kernel crashes before any call.
  */
-final class LeakDetector {
+public final class LeakDetector {
     /**
-     * The number of readings in the quick check of a batch of programs. A third reading costs one more run of the
-     * batch. That is far less than a needless search for the program that leaks.
+     * The number of readings in a quick check. The search gives a whole batch of programs a quick check, and looks for
+     * the leaking program only if a counter drifts every time. A third reading costs less than a needless look.
      */
-    static final int BATCH_READINGS = 3;
+    private static final int QUICK_READINGS = 3;
 
     /**
-     * How often the programs run before each reading after the first {@link #BATCH_READINGS}.
+     * The number of rounds before each reading after the first {@link #QUICK_READINGS}. A single round could miss a
+     * leak on an error path, which a program reaches by making its n-th allocation fail ({@code fail-nth}):
      *
-     * <p>One run could miss a leak on an error path. A program reaches such a path by making its n-th allocation fail
-     * ({@code fail-nth}). A reading frees the empty slabs, and leaked objects have filled the other slabs. So the next
-     * run must allocate an extra page for a new slab. The n-th allocation is then a different allocation, the error
-     * path is not taken, and nothing leaks.
+     * <ol>
+     *   <li>Reading the counters frees the empty slabs, and the leaked objects have filled the other slabs.
+     *   <li>So the next round makes one more allocation, for a new slab.
+     *   <li>Its n-th allocation is then a different one, so it misses the error path and leaks nothing.
+     * </ol>
      */
-    private static final int RUNS_PER_LATE_READING = 3;
+    private static final int ROUNDS_PER_LATE_READING = 3;
 
     private final Runner runner;
 
-    /** The counters of an idle kernel, for each setup. */
-    private final Map<Call, Usage> idleUsage;
+    /** The runner's cache of the counters after a setup and no calls, to which this detector adds. */
+    private final Map<Call, Usage> usageBySetup;
 
-    /** The programs that are repeated. One <i>run</i> executes all of them in their order. */
     private final List<Program> programs;
 
-    /** The setup of the last program, that is its settings, such as the swap device. */
+    /** The settings of the last program, such as its swap device. */
     private final Call lastSetup;
 
-    /**
-     * Creates a detector for programs that run one after the other in one boot.
-     *
-     * @param idleUsage the runner's cache of the counters after a setup alone, to which this detector adds
-     */
-    LeakDetector(Runner runner, Map<Call, Usage> idleUsage, List<Program> programs) {
+    LeakDetector(Runner runner, Map<Call, Usage> usageBySetup, List<Program> programs) {
         this.runner = runner;
-        this.idleUsage = idleUsage;
+        this.usageBySetup = usageBySetup;
         this.programs = programs;
         this.lastSetup = programs.get(programs.size() - 1).setup();
     }
 
+    /** Runs the first round from the state after the boot, and returns the {@link #quickDriftAfterFirstRound}. */
+    public CounterReading quickDriftFromBoot() {
+        CounterReading crashReading = runFirstRound();
+        return crashReading == null ? quickDriftAfterFirstRound() : crashReading;
+    }
+
     /**
-     * Returns the least drift of each counter that has drifted at every reading. The programs must just have run from
-     * the initial state.
-     *
-     * @param readings the most readings to take
-     * @param needsConfirmation the programs are repeated only for as long as one of these counters drifts
+     * Measures the drift with only a few readings, which can raise the suspicion of a leak but not prove one. The
+     * caller must just have run the first round, from the state after the boot.
      */
-    Reading drift(int readings, Predicate<LeakCounter> needsConfirmation) {
-        Reading first = readAfter(lastSetup);
+    public CounterReading quickDriftAfterFirstRound() {
+        return driftAfterFirstRound(QUICK_READINGS, LeakCounter::needsRepetition);
+    }
+
+    /**
+     * Returns the smallest drift of each counter that has drifted at every reading. The caller must just have run the
+     * first round, from the state after the boot.
+     *
+     * @param needsConfirmation further rounds are run only for as long as one of these counters drifts
+     */
+    CounterReading driftAfterFirstRound(int maxReadings, Predicate<LeakCounter> needsConfirmation) {
+        CounterReading first = readCountersAfter(lastSetup);
         if (first.crash() != null) {
             return first;
         }
-        // The first use of zswap creates its pool, so the idle kernel must have used zswap too.
+        // The first use of zswap creates its pool, which is no leak. So compare with a kernel that has used zswap too.
         boolean usesZswap = programs.stream().anyMatch(program -> program.uses(Arg.ZSWAP));
-        Call idleSetup = neutralSetup(lastSetup).with(Arg.ZSWAP, usesZswap);
-        boolean idleReadingResetsVm = !idleUsage.containsKey(idleSetup);
-        Usage drift = first.usage().since(usageWhenIdle(idleSetup));
+        Call referenceSetup = neutralSetup(lastSetup).with(Arg.ZSWAP, usesZswap);
+        boolean wasReferenceCached = usageBySetup.containsKey(referenceSetup);
+        Usage drift = first.usage().since(usageWithoutCalls(referenceSetup));
         // Some programs move a counter for good reasons. Drop those counters.
         for (Program program : programs) {
             drift.counters().keySet().removeIf(counter -> !counter.countsWith(program));
         }
-        if (readings < 2 || !hasSuspect(drift, needsConfirmation)) {
-            return new Reading(drift, /* crash= */ null);
+        if (maxReadings <= 1 || !hasAnyCounter(drift, needsConfirmation)) {
+            return CounterReading.of(drift);
         }
-        // Measuring the idle kernel has discarded the state after the first run. Get back to that state.
-        if (idleReadingResetsVm) {
-            runner.withoutAccounting(this::runAndRead);
+        if (!wasReferenceCached) {
+            // Measuring the reference has reset the VM. Get back to the state after the first round.
+            runner.withoutAccounting(this::runFirstRoundAndRead);
         }
-        return confirm(drift, readings, needsConfirmation);
+        return dropCountersThatStop(drift, maxReadings, needsConfirmation);
     }
 
-    /** Whether one of the counters that have drifted needs further readings. */
-    private static boolean hasSuspect(Usage drift, Predicate<LeakCounter> needsConfirmation) {
-        return drift.counters().keySet().stream().anyMatch(needsConfirmation);
+    private static boolean hasAnyCounter(Usage drift, Predicate<LeakCounter> condition) {
+        return drift.counters().keySet().stream().anyMatch(condition);
     }
 
-    /** Takes the readings from the second on, and removes from {@code drift} the counters that come to rest. */
-    private Reading confirm(Usage drift, int readings, Predicate<LeakCounter> needsConfirmation) {
-        // Changes to this map are changes to the drift that is returned.
-        Map<LeakCounter, Long> smallestDrift = drift.counters();
+    /** Takes the readings from the second on, removes from {@code drift} the counters that stop, and returns it. */
+    private CounterReading dropCountersThatStop(
+            Usage drift, int maxReadings, Predicate<LeakCounter> needsConfirmation) {
         // The first reading has itself allocated memory, such as the inodes of its files. So read again, to get a fair
         // starting point for the second reading.
-        Reading previous = readAfter(lastSetup);
+        CounterReading previous = readCountersAfter(lastSetup);
         if (previous.crash() != null) {
             return previous;
         }
-        int runsSoFar = 1;
-        for (int number = 2; number <= readings && hasSuspect(drift, needsConfirmation); number++) {
-            int runs = number <= BATCH_READINGS ? 1 : RUNS_PER_LATE_READING;
-            Reading current = repeatAndRead(runsSoFar, runs);
+        int roundsSoFar = 1;
+        for (int reading = 2; reading <= maxReadings && hasAnyCounter(drift, needsConfirmation); reading++) {
+            int rounds = reading <= QUICK_READINGS ? 1 : ROUNDS_PER_LATE_READING;
+            CounterReading current = runRoundsAndRead(roundsSoFar, rounds);
             if (current.crash() != null) {
                 return current;
             }
             Map<LeakCounter, Long> latest = current.usage().driftSince(previous.usage());
             // Keep the counters that have moved again, each with the least amount by which it has ever moved.
-            smallestDrift.keySet().retainAll(latest.keySet());
-            smallestDrift.replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
-            runsSoFar += runs;
+            drift.counters().keySet().retainAll(latest.keySet());
+            drift.counters().replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
+            roundsSoFar += rounds;
             previous = current;
         }
-        return new Reading(drift, /* crash= */ null);
+        return CounterReading.of(drift);
     }
 
     /**
-     * Runs the programs from the initial state, and returns each program that has moved one of these counters or
-     * crashed the kernel.
+     * Runs one round from the state after the boot, with a reading after each program. Returns each program that has
+     * moved one of these counters or crashed the kernel.
      */
-    List<Program> suspects(Set<? extends LeakCounter> counters) {
+    public List<Program> findSuspects(Set<? extends LeakCounter> counters) {
         List<Program> suspects = new ArrayList<>();
         Call firstSetup = programs.get(0).setup();
-        Usage before = usageWhenIdle(neutralSetup(firstSetup));
+        Usage before = usageWithoutCalls(neutralSetup(firstSetup));
         runner.reset(firstSetup);
         for (Program program : programs) {
             boolean hasCrashed = runner.next(program, /* profile= */ false).crashed();
-            Reading reading = hasCrashed ? null : readAfter(program.setup());
+            CounterReading reading = hasCrashed ? null : readCountersAfter(program.setup());
             if (reading == null || reading.crash() != null) {
                 suspects.add(program);
                 break;
@@ -155,14 +163,17 @@ final class LeakDetector {
         return suspects;
     }
 
-    /** Whether a counter still drifts once the programs have run {@code runs} times from the initial state. */
-    CacheGrowth growthAfter(LeakCounter counter, int runs) {
+    /**
+     * Tells whether a counter still drifts after so many rounds from the state after the boot. A cache has filled by
+     * then, whereas a leak goes on.
+     */
+    public CacheGrowth growthAfter(LeakCounter counter, int rounds) {
         runner.reset(programs.get(0).setup());
-        Reading filled = repeatAndRead(/* runsSoFar= */ 0, runs);
+        CounterReading filled = runRoundsAndRead(/* roundsSoFar= */ 0, rounds);
         if (filled.crash() != null) {
             return CacheGrowth.UNKNOWN;
         }
-        Reading later = repeatAndRead(runs, RUNS_PER_LATE_READING);
+        CounterReading later = runRoundsAndRead(rounds, ROUNDS_PER_LATE_READING);
         if (later.crash() != null) {
             return CacheGrowth.UNKNOWN;
         }
@@ -171,70 +182,65 @@ final class LeakDetector {
                 : CacheGrowth.STOPS;
     }
 
-    /**
-     * Runs the programs once from the initial state. Returns a reading with the crash, or null if the kernel survives.
-     */
-    @Nullable
-    Reading runFromStart() {
+    /** Resets the VM, and runs a round like {@link #runRound}. */
+    private @Nullable CounterReading runFirstRound() {
         runner.reset(programs.get(0).setup());
-        return runOnce(/* runsSoFar= */ 0);
+        return runRound(/* roundsSoFar= */ 0);
     }
 
-    /** Runs the programs once from the initial state, and reads the counters. */
-    private Reading runAndRead() {
-        Reading crashReading = runFromStart();
-        return crashReading == null ? readAfter(lastSetup) : crashReading;
+    private CounterReading runFirstRoundAndRead() {
+        CounterReading crashReading = runFirstRound();
+        return crashReading == null ? readCountersAfter(lastSetup) : crashReading;
     }
 
-    /** Runs the programs {@code runs} more times, and reads the counters. */
-    private Reading repeatAndRead(int runsSoFar, int runs) {
-        for (int run = 0; run < runs; run++) {
-            Reading crashReading = runOnce(runsSoFar + run);
+    private CounterReading runRoundsAndRead(int roundsSoFar, int rounds) {
+        for (int round = 0; round < rounds; round++) {
+            CounterReading crashReading = runRound(roundsSoFar + round);
             if (crashReading != null) {
                 return crashReading;
             }
         }
-        return readAfter(lastSetup);
+        return readCountersAfter(lastSetup);
     }
 
     /**
-     * Runs the programs once in the present state. Returns null if the kernel survives. Otherwise returns a reading
-     * with the crash, and with every program that has run since the initial state.
+     * Runs a round in the present state. Returns null if the kernel survives. Otherwise returns a reading
+     * with the crash, and with every program that has run since the boot.
      */
-    private @Nullable Reading runOnce(int runsSoFar) {
+    private @Nullable CounterReading runRound(int roundsSoFar) {
         List<Program> history = new ArrayList<>();
-        for (int run = 0; run < runsSoFar; run++) {
+        for (int round = 0; round < roundsSoFar; round++) {
             history.addAll(programs);
         }
         for (Program program : programs) {
             history.add(program);
             Outcome outcome = runner.next(program, /* profile= */ false);
             if (outcome.crashed()) {
-                return new Reading(Usage.NONE, outcome.failure(), history);
+                return new CounterReading(Usage.NONE, outcome.failure(), history);
             }
         }
         return null;
     }
 
     /** Returns the counters after a setup alone. The first call for each setup resets the VM. */
-    private Usage usageWhenIdle(Call setup) {
-        Usage cached = idleUsage.get(setup);
+    private Usage usageWithoutCalls(Call setup) {
+        Usage cached = usageBySetup.get(setup);
         if (cached != null) {
             return cached;
         }
-        LeakDetector idle = new LeakDetector(runner, idleUsage, List.of(new Program(setup, List.of())));
-        Reading reading = runner.withoutAccounting(idle::runAndRead);
+        LeakDetector setupOnly = new LeakDetector(runner, usageBySetup, List.of(new Program(setup, List.of())));
+        CounterReading reading = runner.withoutAccounting(setupOnly::runFirstRoundAndRead);
         Failure crash = reading.crash();
         if (crash != null) {
             throw new Runner.Crash(crash);
         }
-        idleUsage.put(setup, reading.usage());
+        usageBySetup.put(setup, reading.usage());
         return reading.usage();
     }
 
     /** Takes a reading after a program with this setup has run. */
-    private Reading readAfter(Call setup) {
-        return runner.readCounters(neutralSetup(setup));
+    private CounterReading readCountersAfter(Call setup) {
+        return CounterReader.settleAndRead(runner, neutralSetup(setup));
     }
 
     /**

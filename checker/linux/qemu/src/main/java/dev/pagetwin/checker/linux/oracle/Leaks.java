@@ -21,7 +21,8 @@ record Leaks(List<Failure> reported, List<Failure> implied) {
         List<Failure> implied = new ArrayList<>();
         drift.forEach((counter, amount) -> {
             String message = counter.describe(amount, vm.pageSize());
-            Failure failure = new Failure(Failure.Kind.LEAK, counter.name(), 0, message, "", null, amount);
+            Failure failure = new Failure(
+                    Failure.Kind.LEAK, counter.name(), Failure.NO_CALL, message, /* detail= */ "", /* mismatch= */ null, amount);
             if (counter.primary()) {
                 reported.add(failure);
             } else if (!Usage.isReclaimable(vm, counter)) {

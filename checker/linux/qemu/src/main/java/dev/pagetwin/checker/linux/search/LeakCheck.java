@@ -5,6 +5,7 @@ import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.CounterReading;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -71,7 +72,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             boolean endsBatch = outcome.crashed() || i == programs.size() - 1;
             if (endsBatch && !batch.isEmpty()) {
                 // After a crash the counters are lost, so the batch has to run again to measure their growth.
-                Runner.Reading growth = outcome.crashed() ? runner.growthOf(batch) : runner.growthNow(batch);
+                CounterReading growth = outcome.crashed() ? runner.leakDetector(batch).quickDriftFromBoot() : runner.leakDetector(batch).quickDriftAfterFirstRound();
                 worker.result().statistics().addLeakCheck(growth.usage());
                 findCulprits(worker, batch, growth);
                 batch.clear();
@@ -85,11 +86,11 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
      * alone. If no suspect fails alone, all programs are repeated together. If some suspects fail, the other programs
      * are measured again without them.
      */
-    private static void findCulprits(Worker worker, List<Program> programs, Runner.Reading growth) {
+    private static void findCulprits(Worker worker, List<Program> programs, CounterReading growth) {
         Runner runner = worker.tested().runner();
         Set<LeakCounter> raised = Set.copyOf(growth.usage().counters().keySet());
         Failure crash = growth.crash();
-        List<Program> programsRun = growth.ran();
+        List<Program> programsRun = growth.programsUntilCrash();
         if (crash != null && !programsRun.isEmpty()) {
             // A program that had passed has crashed when repeated, since a race can end differently each time.
             Finding finding = new Finding(
@@ -97,7 +98,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             worker.result().failures().add(new JobResult.Failed(finding));
         } else if ((crash != null || !raised.isEmpty()) && !worker.shouldStop()) {
             List<Program> unexplained = new ArrayList<>(programs);
-            List<Program> suspects = programs.size() == 1 ? List.of() : runner.suspects(programs, raised);
+            List<Program> suspects = programs.size() == 1 ? List.of() : runner.leakDetector(programs).findSuspects(raised);
             for (Program suspect : suspects) {
                 if (failsAfterCalls(worker, List.of(suspect))) {
                     unexplained.remove(suspect);
@@ -106,7 +107,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             if (unexplained.size() == programs.size()) {
                 failsAfterCalls(worker, programs);
             } else if (!unexplained.isEmpty()) {
-                findCulprits(worker, unexplained, runner.growthOf(unexplained));
+                findCulprits(worker, unexplained, runner.leakDetector(unexplained).quickDriftFromBoot());
             }
         }
     }

@@ -1,0 +1,175 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import dev.pagetwin.checker.linux.guest.vm.GuestState;
+import dev.pagetwin.checker.linux.guest.vm.GuestState.Mapping;
+import dev.pagetwin.checker.linux.guest.vm.Layout.Part;
+import dev.pagetwin.checker.linux.oracle.wording.GuestStatePhrases;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.invariant.Invariant;
+import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Checks the specification's invariants on one state of a real kernel, for {@link StateChecks}.
+ *
+ * <p>{@link StateAbstraction} translates the kernel's state into a {@link Machine}, a state of the specification. So
+ * the same invariants run here as on the states of the model. Each writes its findings into a {@link Checks}: at how
+ * many places, such as frames or addresses, its precondition held, and at which places it is broken.
+ */
+final class InvariantChecker {
+    /** The invariants that are named in {@link StateChecks#CHECKED}. */
+    private static final List<Invariant> INVARIANTS = Invariants.ALL.stream()
+            .filter(property -> StateChecks.CHECKED.containsKey(property.name()))
+            .toList();
+
+    /**
+     * The invariant that a PMD maps one folio. The machine of the whole state makes every frame a folio of its own, so
+     * each PMD mapping is checked on a separate small machine.
+     */
+    private static final Invariant PMD_MAPS_ONE_FOLIO = INVARIANTS.stream()
+            .filter(property -> property.name().equals("PmdMapsOneFolio"))
+            .findFirst()
+            .orElseThrow();
+
+    /** The monitors that are named in {@link StateChecks#CHECKED}. */
+    private static final List<Monitor> MONITORS = Monitors.ALL.stream()
+            .filter(property -> StateChecks.CHECKED.containsKey(property.name()))
+            .toList();
+
+    private final GuestState guest;
+    private final GuestStatePhrases phrases;
+
+    /** The number of the call after which the state was read. */
+    private final int call;
+
+    /** For each invariant, at how many places its precondition held. This checker adds to the counts. */
+    private final Map<String, Long> reached;
+
+    InvariantChecker(GuestState guest, int call, Map<String, Long> reached) {
+        this.guest = guest;
+        this.phrases = new GuestStatePhrases(guest);
+        this.call = call;
+        this.reached = reached;
+    }
+
+    /** Returns the first broken invariant, or null. */
+    @Nullable
+    Failure check() {
+        if (guest.frames().isEmpty() && guest.slots().isEmpty()) {
+            return null;
+        }
+        Machine machine = StateAbstraction.machine(guest);
+        // The counts that the kernel keeps, such as map counts, which the invariants compare with the mappings.
+        Accounting accounting = StateAbstraction.accounting(guest, machine);
+        Failure failure = checkInvariants(machine, accounting);
+        if (failure == null) {
+            failure = checkPmdMappings(accounting);
+        }
+        if (failure == null) {
+            failure = checkContpteBlocks(machine);
+        }
+        return failure;
+    }
+
+    /** Runs each invariant on the machine of the whole state. Returns the first failure, or null. */
+    private @Nullable Failure checkInvariants(Machine machine, Accounting accounting) {
+        for (Invariant invariant : INVARIANTS) {
+            Checks checks = new Checks();
+            Part neededPart = StateChecks.CHECKED.getOrDefault(invariant.name(), Part.PAGES);
+            if (hasAnythingToCheck(neededPart)) {
+                invariant.judge(machine, accounting, checks);
+            }
+            addCounts(invariant.name(), checks);
+            if (!checks.broken().isEmpty()) {
+                return failure(invariant.name(), phrases.describeFailedPlace(checks), invariant.sentence());
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Whether the guest has any object of the kind that an invariant is about. A machine always has at least one frame
+     * and one slot, which are placeholders if the guest has none. Checking a placeholder must not count as a check.
+     */
+    private boolean hasAnythingToCheck(Part part) {
+        return switch (part) {
+            // A swap entry that is marked exclusive counts too, although it has no frame.
+            case PAGES -> !guest.frames().isEmpty() || guest.mappings().stream().anyMatch(Mapping::exclusive);
+            case SWAP_SLOTS -> !guest.slots().isEmpty();
+            case SAVED_TAGS -> guest.slots().stream().anyMatch(GuestState.Slot::savedTags);
+        };
+    }
+
+    /** Checks that each PMD mapping maps a single folio. Returns the first failure, or null. */
+    private @Nullable Failure checkPmdMappings(Accounting accounting) {
+        for (Mapping mapping : guest.mappings()) {
+            Checks checks = new Checks();
+            if (mapping.pmd()) {
+                PMD_MAPS_ONE_FOLIO.judge(StateAbstraction.pmdMapping(mapping), accounting, checks);
+            }
+            addCounts(PMD_MAPS_ONE_FOLIO.name(), checks);
+            if (!checks.broken().isEmpty()) {
+                return failure(PMD_MAPS_ONE_FOLIO.name(), phrases.describe(mapping), PMD_MAPS_ONE_FOLIO.sentence());
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Checks the contpte blocks, the runs of PTEs with Arm's contiguous bit. Their rules are {@link Monitor}s, which
+     * judge hardware events and not states, so they get made-up events. Returns the first failure, or null.
+     */
+    private @Nullable Failure checkContpteBlocks(Machine machine) {
+        for (Monitor monitor : MONITORS) {
+            Checks checks = new Checks();
+            monitor.judge(machine, contpteBlockEvents(), checks);
+            addCounts(monitor.name(), checks);
+            if (!checks.broken().isEmpty()) {
+                return failure(monitor.name(), phrases.describeFailedPlace(checks), monitor.sentence());
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Returns an event for each PTE in a contpte block, for the monitors to judge. Only the number of folios in the
+     * block is real: a block in n folios is given the made-up PFNs 0 to n - 1. The event's address is the index of the
+     * mapping, so that a failure can be traced back to the mapping.
+     */
+    private List<HardwareEvent> contpteBlockEvents() {
+        HardwareEvent.Translation contiguous = new HardwareEvent.Translation(
+                Pfn.of(0), /* contiguous= */ true, /* writable= */ false, /* writes= */ false, /* tagged= */ false);
+        return guest.mappings().stream()
+                // blockFolios() is 0 unless the mapping is part of a contpte block or of a PMD mapping.
+                .filter(mapping -> mapping.blockFolios() > 0 && !mapping.pmd())
+                .<HardwareEvent>map(mapping -> new HardwareEvent.BlockAfterStep(
+                        MmId.of(0),
+                        Va.of(guest.mappings().indexOf(mapping)),
+                        List.of(contiguous),
+                        Set.copyOf(Pfn.first(mapping.blockFolios()))))
+                .toList();
+    }
+
+    /** Adds the number of checks that one invariant has made to {@code reached}. */
+    private void addCounts(String name, Checks checks) {
+        if (checks.reached() > 0) {
+            reached.merge(name, checks.reached(), Long::sum);
+        }
+    }
+
+    /** The failure for a broken invariant, whose message says what was found and then states the rule. */
+    private Failure failure(String name, String found, String sentence) {
+        return Failure.ofInvariant(name, call, found + ". " + sentence);
+    }
+}

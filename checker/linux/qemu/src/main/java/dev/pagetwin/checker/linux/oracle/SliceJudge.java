@@ -1,0 +1,106 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.OptionalInt;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Judges the trace of a user's program for {@link ProgramMonitor}: looks for crashes, broken rules for page tables and
+ * TLBs, and broken invariants.
+ *
+ * <p>The guest delivers its trace in <i>slices</i> of some million instructions. Each slice is judged and then dropped,
+ * so that a long run needs no more memory than a short one.
+ */
+final class SliceJudge {
+    private final Runner runner;
+    private final SlicedMmuRules mmuRules;
+
+    /** The kernel's console output in which no crash was found. */
+    private final StringBuilder log = new StringBuilder();
+
+    /** The errors of the executor, which is pagetwin's init process in the guest and starts the user's program. */
+    private final Set<ExecutorError> errors = new LinkedHashSet<>();
+
+    /** The console output that has not been searched for a crash yet. */
+    private String unsearchedConsole = "";
+
+    private long instructionCount;
+
+    /** The number of dumps of the kernel's pages and swap slots so far, on which the invariants are checked. */
+    private long stateCount;
+
+    SliceJudge(Runner runner, SlicedMmuRules mmuRules) {
+        this.runner = runner;
+        this.mmuRules = mmuRules;
+    }
+
+    /** Applies all checks to the next slice, and returns its first failure or null. */
+    @Nullable
+    Failure judge(Trace slice, boolean isLast) {
+        errors.addAll(slice.errors());
+        instructionCount += slice.instructions();
+        stateCount += slice.states().size();
+        slice.addCoverageTo(runner.coverage());
+        Failure failure = findCrash(slice, isLast);
+        if (failure == null) {
+            failure = mmuRules.check(slice.mmu());
+        }
+        if (failure == null) {
+            failure = StateChecks.of(slice.states()).failure();
+        }
+        // The calls of a user's program have no numbers.
+        return failure == null ? null : failure.at(Failure.NO_CALL);
+    }
+
+    /**
+     * Returns a crash on the console, or null. The kernel's report of a crash may span several slices. So the console
+     * output is collected until a slice prints nothing, and is searched only then.
+     */
+    private @Nullable Failure findCrash(Trace slice, boolean isLast) {
+        unsearchedConsole += slice.console();
+        // An end other than DONE, such as a panic or a stall, means that no more output will come.
+        boolean isStillPrinting = !isLast && !slice.console().isEmpty() && slice.end() == Trace.End.DONE;
+        if (isStillPrinting && unsearchedConsole.length() <= ProgramMonitor.MAX_OUTPUT) {
+            return null;
+        }
+        // The lambda turns the addresses of a stack into function names.
+        Failure crash = Crashes.find(
+                slice, unsearchedConsole, Failure.NO_CALL, stack -> runner.symbols().stack(stack));
+        if (crash == null && log.length() < ProgramMonitor.MAX_OUTPUT) {
+            log.append(unsearchedConsole);
+        }
+        unsearchedConsole = "";
+        return crash;
+    }
+
+    /** Says for the report how much was checked so far, and lists the executor's errors that the boot did not have. */
+    String describeChecks() {
+        String checked = String.format(
+                Locale.ROOT,
+                "%,d instructions, %,d MMU events, %,d states",
+                instructionCount,
+                mmuRules.eventCount(),
+                stateCount);
+        OptionalInt bbmLevel = mmuRules.bbmLevel();
+        if (bbmLevel.isPresent()) {
+            checked += "; BBM level " + bbmLevel.getAsInt();
+        }
+        for (ExecutorError error : ExecutorError.added(runner.vm().bootTrace().errors(), List.copyOf(errors))) {
+            checked += "; " + error;
+        }
+        return checked;
+    }
+
+    long instructionCount() {
+        return instructionCount;
+    }
+
+    String log() {
+        return log.toString();
+    }
+}

@@ -1,0 +1,109 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.spec.monitor.Breach;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.WeakHashMap;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Decides for a {@link Runner} whether a run has failed, from the trace that the guest has reported. Three checks can
+ * find a failure:
+ *
+ * <ol>
+ *   <li>{@link Outcome#judge} compares the results of the calls, and the kernel's state, with the specification.
+ *   <li>{@link Crashes} looks for a crash on the console.
+ *   <li>{@link Monitoring} looks for a <i>breach</i>: a broken rule for page tables and TLBs, such as
+ *       break-before-make.
+ * </ol>
+ */
+final class TraceJudge {
+    private final BootedVms vms;
+
+    /** The runner's coverage, to which each judged trace is added. */
+    private final BitSet coverage;
+
+    /** The names of the rules for page tables and TLBs that were broken without known harm. */
+    private final Set<String> rulesForReview = new TreeSet<>();
+
+    /**
+     * For the trace of each paused program, the calls that have passed already. The search tries hundreds of calls
+     * after the same pause, and only the new call has to be judged.
+     */
+    private final Map<Trace, CallJudge.Prefix> judgedPrefixes = new WeakHashMap<>();
+
+    TraceJudge(BootedVms vms, BitSet coverage) {
+        this.vms = vms;
+        this.coverage = coverage;
+    }
+
+    /** Applies all three checks to the trace of a program. If several fail, decides which failure comes first. */
+    Outcome judge(Program program, Trace trace) {
+        Outcome outcome = Outcome.judge(program, trace, vms.current().pageSize(), judgedPrefixes);
+        Failure wrongValue = outcome.failure();
+        Failure crashOrBreach = findCrashOrBreach(trace, callToBlameForCrash(program, outcome), outcome.monitoring());
+        if (crashOrBreach == null) {
+            return outcome;
+        }
+        if (wrongValue != null && isCloserToCause(wrongValue, crashOrBreach, trace)) {
+            // Report two failures: first the wrong value, and then the crash.
+            Failure wrongValueWithCrashReport = wrongValue.followedBy(crashOrBreach);
+            return outcome.failing(wrongValueWithCrashReport).withFurtherFailures(List.of(crashOrBreach));
+        }
+        // The crash becomes the only failure. It replaces a wrong value, if there is one.
+        return outcome.failing(crashOrBreach);
+    }
+
+    /** If the kernel has stopped in the middle of the program, returns the first call that has no result. */
+    private static int callToBlameForCrash(Program program, Outcome outcome) {
+        Trace.End end = outcome.trace().end();
+        boolean hasKernelStopped = end == Trace.End.STALLED || end == Trace.End.PANICKED;
+        boolean isCutShort =
+                outcome.failure() == null && outcome.judged() < program.calls().size();
+        return hasKernelStopped && isCutShort ? outcome.judged() + 1 : Failure.NO_CALL;
+    }
+
+    /**
+     * Whether a wrong value says more about the bug than a crash or breach in the same run. The wrong value normally
+     * does, since it points to one call. There are two exceptions: that call never returned, or a breach occurred in
+     * the same or an earlier call.
+     */
+    private static boolean isCloserToCause(Failure wrongValue, Failure crashOrBreach, Trace trace) {
+        boolean isBreachInCall = crashOrBreach.kind() == Failure.Kind.BREACH && crashOrBreach.call() > Failure.NO_CALL;
+        boolean breachCameFirst = isBreachInCall && crashOrBreach.call() <= wrongValue.call();
+        boolean callHasReturned = trace.completion(wrongValue.call()) != null;
+        return callHasReturned && !breachCameFirst;
+    }
+
+    /** Returns the crash or breach in a trace that has no calls, such as the trace of deferred work; or null. */
+    @Nullable
+    Failure findFailureOutsideCalls(Trace trace) {
+        return findCrashOrBreach(trace, Failure.NO_CALL, Monitoring.of(/* calls= */ List.of(), trace));
+    }
+
+    /**
+     * Returns the crash in a trace, or else its first breach, or null. Also records the trace's coverage and its rules
+     * for review.
+     */
+    private @Nullable Failure findCrashOrBreach(Trace trace, int callToBlame, Monitoring monitoring) {
+        trace.addCoverageTo(coverage);
+        // symbols() may reset the VM, so the lambda delays it until a crash needs the function names of a stack.
+        Failure crash =
+                Crashes.find(trace, callToBlame, addresses -> vms.symbols().stack(addresses));
+        rulesForReview.addAll(monitoring.rules().forReview());
+        Breach breach = monitoring.rules().firstFailure();
+        if (crash != null || breach == null) {
+            return crash;
+        }
+        return BreachReport.of(breach, trace.mmu()::origin, vms.symbols());
+    }
+
+    Set<String> rulesForReview() {
+        return rulesForReview;
+    }
+}

@@ -1,0 +1,122 @@
+package dev.pagetwin.checker.linux.oracle.wording;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.spec.monitor.Breach;
+import dev.pagetwin.spec.monitor.Descriptor;
+import dev.pagetwin.spec.monitor.MmuEvent.Entry;
+import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
+import dev.pagetwin.spec.monitor.MmuEvent.Stored;
+import dev.pagetwin.spec.monitor.MmuRule;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Words page table stores, TLB invalidations and page table entries, for the report of a broken TLB rule.
+ *
+ * <p>In Arm's terms, a TLBI is the instruction that invalidates TLB entries, a DSB is the barrier that waits for it,
+ * and an ASID names an address space.
+ */
+public final class MmuPhrases {
+    private final int pageSize;
+
+    public MmuPhrases(int pageSize) {
+        this.pageSize = pageSize;
+    }
+
+    /** Describes a store, as in "a store clears the PTE of 0x1000 in ASID 2". */
+    public String describeStore(Stored store, MmuRule brokenRule) {
+        Entry entry = store.entry();
+        // A plain store is one that is not an atomic exchange, which is how a dirty bit gets lost.
+        String subject = brokenRule == MmuRule.NO_LOST_DIRTY_BIT ? "a plain store" : "a store";
+        return subject + " " + verb(store) + " " + level(entry) + " of " + hex(entry.page() * pageSize) + " in ASID "
+                + entry.asid();
+    }
+
+    private static String verb(Stored store) {
+        if (store.now() == null) {
+            return "clears";
+        }
+        return store.was() == null ? "sets" : "changes";
+    }
+
+    /** Names the level of an entry by the number of pages that it covers. */
+    private String level(Entry entry) {
+        if (entry.pages() == 1) {
+            return "the PTE";
+        }
+        int ptesPerTable = pageSize / Long.BYTES;
+        return entry.pages() == ptesPerTable ? "the PMD" : "an upper entry";
+    }
+
+    /** Says why a TLB invalidation does not remove the stale translation. */
+    public String describeShortfall(Breach.Shortfall shortfall, @Nullable Invalidated flush) {
+        String tlbi = flush == null ? "" : "a TLBI of " + scope(flush) + " ";
+        return switch (shortfall) {
+            case NO_TLBI -> "no TLBI follows";
+            case OTHER_ASID -> tlbi + "is for another address space";
+            case OTHER_ADDRESS -> tlbi + "does not cover it";
+            case OTHER_LEVEL -> tlbi + "has a hint for another level";
+            case LAST_LEVEL_ONLY -> tlbi + "spares the walk caches";
+            case LOCAL_ONLY -> tlbi + "spares the other CPU, which has run this process";
+            case NO_DSB_BEFORE -> tlbi + "has no DSB between the store and itself";
+            case NO_DSB_AFTER -> tlbi + "has no DSB after it";
+        };
+    }
+
+    /** Describes the pages and the address space that a TLB invalidation covers. */
+    private String scope(Invalidated flush) {
+        String space = flush.asid() == Invalidated.ANY ? "every ASID" : "ASID " + flush.asid();
+        boolean coversAllPages = flush.end() == Long.MAX_VALUE;
+        if (coversAllPages) {
+            return space;
+        }
+        long pages = Math.max(0, flush.end() - flush.first());
+        return Phrases.count(pages, "page") + " at " + hex(flush.first() * pageSize) + " in " + space;
+    }
+
+    /**
+     * Describes what a TLB may hold: the old entry, the present entry, or both. An invalid (null) entry is never in a
+     * TLB.
+     */
+    public static String describeTlb(@Nullable Descriptor old, @Nullable Descriptor now) {
+        if (old == null) {
+            return describeEntry(now);
+        }
+        return now == null ? describeEntry(old) : describeEntry(old) + "; and " + describeEntry(now);
+    }
+
+    /** Describes a page table entry, as in "frame 0x4a2 dirty tagged". Null stands for an invalid entry. */
+    public static String describeEntry(@Nullable Descriptor entry) {
+        if (entry == null) {
+            return "nothing";
+        }
+        if (entry.table()) {
+            return "table " + hex(entry.frame());
+        }
+        return "frame " + hex(entry.frame())
+                + " " + permission(entry)
+                + (entry.softwareDirty() && !entry.dirty() ? " sw-dirty" : "")
+                + (entry.executable() ? " exec" : "")
+                + (entry.young() ? "" : " old")
+                + (entry.tagged() ? " tagged" : "")
+                + (entry.contiguous() ? " cont" : "");
+    }
+
+    /**
+     * The access that an entry gives to user space. A writable entry is called "dirty" if hardware has marked it as
+     * written, and otherwise "clean".
+     */
+    private static String permission(Descriptor entry) {
+        if (!entry.user()) {
+            return "no-access";
+        }
+        if (entry.dirty()) {
+            return "dirty";
+        }
+        return entry.writable() ? "clean" : "read-only";
+    }
+
+    /** Writes a frame number or an address, as in "0x4a2". */
+    public static String hex(long number) {
+        return "0x" + Long.toHexString(number);
+    }
+}
