@@ -93,7 +93,7 @@ final class ConformCommand extends Command {
         Path file = recording;
         if (file != null && result.verdict() == Verdict.PASS) {
             Output.write(
-                    file, report.search().arrows(prepared.image().release()).text());
+                    file, report.results().arrows(prepared.image().release()).text());
         }
         if (verbose) {
             print(report.states());

@@ -38,8 +38,8 @@ public final class FeatureProbe {
     private static final int MAX_HUGE_PAGE_BYTES = 32 << 20;
 
     /**
-     * The errors of a kernel that has understood a request. A kernel that lacks a feature returns EINVAL, ENOSYS or the
-     * like.
+     * The errors of a kernel that has a feature, but forbids its use. A kernel that lacks a feature returns EINVAL,
+     * ENOSYS or the like.
      */
     private static final Set<String> FORBIDDING_ERRORS = Set.of("EPERM", "EACCES", "EBUSY");
 
@@ -134,11 +134,11 @@ public final class FeatureProbe {
             return Reason.unavailable(
                     "a file of " + pmdMegabytes + " MB is too large for the disk of pagetwin's guest");
         }
-        return runProbe(probe, feature.counter(), runner);
+        return whyProbeFails(probe, feature.counter(), runner);
     }
 
     /** Returns why a probe has failed, or null. {@code event} is the counter that it must raise, or empty. */
-    private static @Nullable Reason runProbe(Program probe, String event, Runner runner) {
+    private static @Nullable Reason whyProbeFails(Program probe, String event, Runner runner) {
         runner.reset(probe.setup());
         String counterLineBefore = vmstatLine(runner, event);
         Outcome outcome = runner.next(probe, /* profile= */ false);
@@ -146,13 +146,14 @@ public final class FeatureProbe {
         for (int number = 0; number <= probe.calls().size(); number++) {
             Trace.Completion completion = outcome.trace().completion(number);
             Call call = number == 0 ? probe.setup() : probe.calls().get(number - 1);
-            // The executor reports a missing /proc/PID/fail-nth as an ENOENT from the call itself.
-            if (completion != null
-                    && call.has(Arg.FAIL_NTH)
-                    && completion.seen().result() == Errno.result("ENOENT")) {
+            if (completion == null) {
+                continue;
+            }
+            // Our program in the guest reports a missing /proc/PID/fail-nth as an ENOENT from the call itself.
+            if (call.has(Arg.FAIL_NTH) && completion.seen().result() == Errno.result("ENOENT")) {
                 return Reason.unavailable("no /proc/PID/fail-nth, which needs CONFIG_FAULT_INJECTION");
             }
-            Reason refusal = completion == null ? null : refusal(call.type(), completion.seen());
+            Reason refusal = refusal(call.type(), completion.seen());
             if (refusal != null) {
                 return refusal;
             }
@@ -164,7 +165,8 @@ public final class FeatureProbe {
             return outcome.trace().errors().isEmpty() ? null : new Reason(abandoned, Reason.Cause.UNFINISHED);
         }
         // A probe that crashes the kernel has found the feature; the search will report the crash.
-        if (!outcome.crashed() && !counterLineBefore.isEmpty() && counterLineBefore.equals(vmstatLine(runner, event))) {
+        boolean canCompareCounter = !outcome.crashed() && !counterLineBefore.isEmpty();
+        if (canCompareCounter && counterLineBefore.equals(vmstatLine(runner, event))) {
             return new Reason(event + " does not rise", Reason.Cause.NO_EFFECT);
         }
         return null;
@@ -174,9 +176,10 @@ public final class FeatureProbe {
     static @Nullable Reason refusal(CallType type, Observation seen) {
         if (seen.result() < 0) {
             String error = Errno.text(seen.result());
-            // Two kinds of calls get these errors without being forbidden: a call that the kernel may decline at any
-            // time, and the setup, which gets them when it writes to a missing file.
-            boolean forbidden = FORBIDDING_ERRORS.contains(error) && !type.mayReturnError() && type != CallType.SETUP;
+            // The kernel may decline some calls at any time, and the setup gets EACCES or the like when it writes to a
+            // missing file.
+            boolean isErrorUsual = type.mayReturnError() || type == CallType.SETUP;
+            boolean forbidden = FORBIDDING_ERRORS.contains(error) && !isErrorUsual;
             return new Reason(
                     type.text() + " returns " + error, forbidden ? Reason.Cause.FORBIDDEN : Reason.Cause.UNAVAILABLE);
         }

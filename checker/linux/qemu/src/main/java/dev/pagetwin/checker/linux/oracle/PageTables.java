@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The page table entries of one process after a step of a program. Their format is the architecture's, so no kernel
+ * The page table entries of one process after a call of a program. Their format is the architecture's, so no kernel
  * symbol is needed to read them. {@link CallJudge} uses them in two ways:
  *
  * <ul>
@@ -30,8 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A <i>descriptor</i> is Arm's term for the 64-bit value of an entry. A <i>page</i> of a program is a base page or,
  * with hugetlb, a huge page that spans many descriptors. A <i>contpte block</i> is an aligned run of PTEs with the
- * contiguous bit, which a TLB may cache as one entry. <i>Tags</i> are MTE memory tags. A <i>step</i> is one call, or
- * calls that race. In an <i>unchecked</i> program, the specification does not know the VMAs.
+ * contiguous bit, which a TLB may cache as one entry.
  *
  * @param descriptors one for each base page under test
  * @param memory the VMAs that the specification expects
@@ -121,8 +120,8 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     /** Checks the descriptors before index {@code end}: each against its VMA, and each contpte block once. */
     private @Nullable Failure checkPtes(int end, int call, Consumer<String> onChecked) {
         int blockSize = Capabilities.blockPages(pageSize);
-        // The index of a descriptor that is aligned to a contpte block. The program's pages need not start at an
-        // aligned address: the setting BELOW says how many of them lie below a page table boundary.
+        // The program's pages need not start at an aligned address: the setting BELOW says how many of them lie below a
+        // page table boundary. Contpte blocks are aligned to that boundary.
         int tableBoundary = memory.setup().get(Arg.BELOW) << hugetlbOrder();
         // The end of the last contpte block that was checked.
         int blockEnd = 0;
@@ -201,22 +200,21 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
      * For statistics: each page that the next call reads tests an invariant, depending on the state of its PTE. Passes
      * the name of that invariant to {@code onChecked}, once for each page.
      */
-    void count(Call next, Consumer<String> onChecked) {
-
-        boolean readsData = next.type().readsMapped(Content.Field.DATA);
-        boolean readsTags = next.type().readsMapped(Content.Field.TAG);
+    void count(Call nextCall, Consumer<String> onChecked) {
+        boolean readsData = nextCall.type().readsMapped(Content.Field.DATA);
+        boolean readsTags = nextCall.type().readsMapped(Content.Field.TAG);
         if (!readsData && !readsTags) {
             return;
         }
-        for (int page = 0; page < next.len(); page++) {
-            PteState state = stateOf(next, page);
+        for (int page = 0; page < nextCall.len(); page++) {
+            PteState state = pteStateBefore(nextCall, page);
             if (state == null) {
                 continue;
             }
             if (readsData) {
                 onChecked.accept(state.dataInvariant);
             }
-            if (readsTags && seesTags(next, page)) {
+            if (readsTags && seesTags(nextCall, page)) {
                 onChecked.accept(state.tagInvariant);
             }
         }
@@ -234,8 +232,8 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
      * Returns a remark for the message about a wrong read by the next call. The remark gives the state of the PTE
      * before the read, and the invariant that is broken. May be empty.
      */
-    String explain(Call next, Violation.Mismatch wrong) {
-        PteState state = stateOf(next, wrong.page());
+    String explain(Call nextCall, Violation.Mismatch wrong) {
+        PteState state = pteStateBefore(nextCall, wrong.page());
         if (state == null) {
             return "";
         }
@@ -251,10 +249,11 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
      * Returns null if these tables do not tell. That is so if the call is made by another process, if it races with
      * other calls, or if the page is not readable.
      */
-    private @Nullable PteState stateOf(Call next, int page) {
-        int va = next.va() + page;
+    private @Nullable PteState pteStateBefore(Call nextCall, int page) {
+        int va = nextCall.va() + page;
         int index = va << hugetlbOrder();
-        if (next.mm() != mm || !next.type().takes(Arg.VA) || next.has(Arg.RACE) || index >= descriptors.length) {
+        boolean accessesTheseTables = nextCall.mm() == mm && nextCall.type().takes(Arg.VA);
+        if (!accessesTheseTables || nextCall.has(Arg.RACE) || index >= descriptors.length) {
             return null;
         }
         Vma vma = memory.vma(mm, va);
@@ -264,7 +263,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         }
         Descriptor pte = MmuTrace.leaf(descriptor, pageSize);
         if (pte != null) {
-            // In the VMAs of a checked program, only the zero page has PTE_SPECIAL.
+            // In the VMAs that the specification knows, only the zero page has PTE_SPECIAL.
             if (pte.special()) {
                 return PteState.ZERO_PAGE;
             }

@@ -30,13 +30,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       reclaim evicts every page, and that a page in a locked VMA is mlocked.
  * </ul>
  *
- * <p>A run <i>ends early</i> if it is abandoned, which means that it neither passes nor fails. The kernel may have
- * refused the setup (the program's settings), for example. The <i>executor</i> is pagetwin's program in the guest,
- * which makes the calls. <i>Tags</i> are MTE memory tags, with one tag for each 16-byte <i>granule</i>.
+ * <p>A run <i>ends early</i> if it neither passes nor fails, for example because the kernel has refused the program's
+ * settings.
  *
  * <p>A run on the base costs time, so callers first ask {@link #possible}, and only then {@link #between}.
  */
 public final class Regression {
+    /** The number under which a trace has the result of the program's setup. */
+    private static final int SETUP_CALL = 0;
+
     private Regression() {}
 
     /**
@@ -47,7 +49,7 @@ public final class Regression {
      */
     public static boolean possible(Outcome outcome, int first) {
         Program program = outcome.program();
-        // Calls can be compared only up to the first failure, race or injected fault.
+        // Calls can be compared only up to the first failure, race or injected failure.
         int last = Math.min(callsBeforeFailure(outcome), Compatibility.comparableCalls(program));
         for (int number = first; number <= last; number++) {
             Trace.Completion completion = outcome.trace().completion(number);
@@ -91,8 +93,7 @@ public final class Regression {
         // The calls that were judged, and the call at which the run was abandoned.
         List<Call> startedCalls = program.calls()
                 .subList(0, Math.min(outcome.judged() + 1, program.calls().size()));
-        // The setup is call 0.
-        Trace.Completion setup = outcome.trace().completion(0);
+        Trace.Completion setup = outcome.trace().completion(SETUP_CALL);
         // The hugetlb pool may fail to get its pages by chance, since that depends on which frames are free.
         boolean lacksHugePages = program.setup().has(Arg.HUGETLB)
                 && setup != null
@@ -109,13 +110,13 @@ public final class Regression {
      * the patched run was abandoned.
      */
     public static boolean isEarlyEnd(Failure failure) {
-        return failure.kind() == Failure.Kind.REGRESSION && failure.call() == 0;
+        return failure.kind() == Failure.Kind.REGRESSION && failure.call() == Failure.NO_CALL;
     }
 
     /** The failure for a program that ends early on the patched kernel alone. */
     private static Failure earlyEnd(Outcome patched) {
         String reason = String.valueOf(patched.abandoned());
-        return failure(reason, /* call= */ 0, "the program completes only on the base", /* mismatch= */ null);
+        return failure(reason, Failure.NO_CALL, "the program completes only on the base", /* mismatch= */ null);
     }
 
     private static Failure failure(String title, int call, String message, Violation.@Nullable Mismatch mismatch) {
@@ -124,7 +125,7 @@ public final class Regression {
 
     /** Whether each call of a run has returned without an error or a signal. */
     public static boolean allCallsSucceed(Outcome outcome) {
-        List<Observation> observations = observations(outcome);
+        List<Observation> observations = comparableObservations(outcome);
         return observations.size() == outcome.program().calls().size()
                 && observations.stream().allMatch(Regression::succeeded);
     }
@@ -138,7 +139,7 @@ public final class Regression {
      * not compared. A difference is also ignored if the base has read stale memory, since then the base is wrong.
      */
     public static @Nullable Failure between(Outcome base, Outcome patched) {
-        Violation violation = Compatibility.regression(patched.program(), observations(base), observations(patched));
+        Violation violation = Compatibility.regression(patched.program(), comparableObservations(base), comparableObservations(patched));
         if (violation == null) {
             // The other two kinds of regression count only if the program completes on the base.
             if (!base.completed()) {
@@ -183,13 +184,17 @@ public final class Regression {
             case WRONG_DATA, LOST_DATA -> "other data";
             case WRONG_TAGS, LOST_TAGS -> "other tags";
             case WRONG_FAULT ->
-                switch (Fault.values()[(int) mismatch.found()]) {
-                    case SIGBUS -> "spurious SIGBUS";
-                    case SIGSEGV, TAG_CHECK -> "spurious SIGSEGV";
-                    case ERROR -> "failed access";
-                    // The base has faulted and the patched kernel has not: it has read a page lost to a memory failure.
-                    case NONE -> "read of a poisoned page";
-                };
+                titleOfWrongFault(Fault.values()[(int) mismatch.found()]);
+        };
+    }
+
+    private static String titleOfWrongFault(Fault onPatchedKernel) {
+        return switch (onPatchedKernel) {
+            case SIGBUS -> "spurious SIGBUS";
+            case SIGSEGV, TAG_CHECK -> "spurious SIGSEGV";
+            case ERROR -> "failed access";
+            // The base has faulted and the patched kernel has not: it has read a page lost to a memory failure.
+            case NONE -> "read of a poisoned page";
         };
     }
 
@@ -234,7 +239,7 @@ public final class Regression {
     }
 
     /** Returns what each call before the first failure has observed, in a form that can be compared between kernels. */
-    private static List<Observation> observations(Outcome outcome) {
+    private static List<Observation> comparableObservations(Outcome outcome) {
         List<Observation> observations = new ArrayList<>();
         for (Call call : outcome.program().calls().subList(0, callsBeforeFailure(outcome))) {
             Trace.Completion completion = outcome.trace().completion(observations.size() + 1);
@@ -251,15 +256,15 @@ public final class Regression {
     }
 
     /**
-     * Keeps only the data and tags that a call has read. The executor reuses its buffer, so the rest is left over from
-     * earlier calls.
+     * Keeps only the data and tags that a call has read. Our program in the guest reuses its buffer, so the rest is
+     * left over from earlier calls.
      */
     private static Observation.Access onlyWhatWasRead(Call call, Observation.Access access) {
         Content content = Content.ZERO;
         for (Field field : Field.values()) {
             if (access.fault() == Fault.NONE && call.type().reads(field)) {
-                // A call reads either the one granule that it names, or the whole page from granule 0 on. Copy these
-                // granules into the otherwise empty content.
+                // A call reads either the one 16-byte granule that it names, or the whole page from granule 0 on.
+                // Copy these granules into the otherwise empty content.
                 int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
                 content = content.with(
                         field,

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.common.report.Templates;
-import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.oracle.BreachReport;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
@@ -14,12 +13,10 @@ import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Step;
 import dev.pagetwin.checker.litmus.syscall.Violation;
-import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -105,14 +102,14 @@ public final class KernelCexPage {
     private static Map<String, Object> model(KernelCex cex, String patch, StateTable table) {
         Program program = cex.finding().program();
         Failure failure = cex.finding().failure();
-        Violation.Mismatch value = failure.mismatch();
+        Violation.Mismatch mismatch = failure.mismatch();
         Map<String, Object> model = new HashMap<>();
         model.put("title", patch.isEmpty() ? KernelCexText.title(cex) : patch + ": " + failure.title());
         model.put("kernel", patch.isEmpty() ? "" : KernelCexText.kernelName(cex));
         model.put("verdict", failure.text());
         model.put("rationale", failure.rationale());
-        model.put("found", value == null ? "" : KernelCexText.formatValue(value, value.found()));
-        model.put("expected", value == null ? "" : expected(value));
+        model.put("found", mismatch == null ? "" : KernelCexText.formatValue(mismatch, mismatch.found()));
+        model.put("expected", mismatch == null ? "" : expected(mismatch));
         model.put("advice", failure.sensitive() ? KernelCexText.SECURITY_ADVICE : "");
         model.put(
                 "earlier",
@@ -159,9 +156,9 @@ public final class KernelCexPage {
         return new EventRow(event.what(), event.table(), held);
     }
 
-    private static String expected(Violation.Mismatch value) {
-        return value.allowed().stream()
-                .map(allowed -> KernelCexText.formatValue(value, allowed))
+    private static String expected(Violation.Mismatch mismatch) {
+        return mismatch.allowed().stream()
+                .map(allowed -> KernelCexText.formatValue(mismatch, allowed))
                 .collect(Collectors.joining(" or "));
     }
 
@@ -192,7 +189,7 @@ public final class KernelCexPage {
             // The pages that the step has changed; null if no page was read after this step.
             List<StateTable.PageRow> pages = table.steps().get(lastCall);
             List<PageLines.Line> lines = pages == null ? List.of() : PageLines.of(pages, table.hasBase());
-            List<String> remarks = changedVmas(before, after);
+            List<String> remarks = VmaChanges.between(before, after);
             if (pages == null && !table.steps().isEmpty()) {
                 remarks.add("not read");
             } else if (pages != null && pages.isEmpty() && remarks.isEmpty()) {
@@ -202,59 +199,5 @@ public final class KernelCexPage {
             before = after;
         }
         return rows;
-    }
-
-    /** Returns a remark for each process that a step has ended, or whose VMAs it has changed. */
-    private static List<String> changedVmas(Memory before, Memory after) {
-        List<String> changed = new ArrayList<>();
-        for (int mm = 0; mm < Memory.PROCESSES; mm++) {
-            if (before.alive(mm) && !after.alive(mm)) {
-                changed.add(Arg.MM.text(mm) + " has ended");
-            } else if (!vmas(after, mm).equals(vmas(before, mm))) {
-                changed.add("VMAs of " + Arg.MM.text(mm) + ": " + String.join("; ", vmas(after, mm)));
-            }
-        }
-        return changed;
-    }
-
-    /**
-     * Describes the VMAs of a process, such as {@code 0-3 rw} and further attributes. The specification keeps the
-     * attributes for each page, so runs of equal pages are merged here.
-     */
-    private static List<String> vmas(Memory memory, int mm) {
-        if (!memory.alive(mm)) {
-            return List.of();
-        }
-        List<String> vmas = new ArrayList<>();
-        int first = 0;
-        for (int end = 1; end <= memory.pages(); end++) {
-            Vma vma = memory.vma(mm, first);
-            // The page at "end" continues the VMA if it has the same attributes, and the next offset in the file.
-            Vma continued = new Vma(vma.backing(), vma.advanced(end - first).offset(), vma.flags());
-            if (end == memory.pages() || !memory.vma(mm, end).equals(continued)) {
-                if (vma.mapped()) {
-                    int last = end - 1;
-                    String range = last > first ? first + "-" + last : String.valueOf(first);
-                    vmas.add(range + " " + attributes(vma));
-                }
-                first = end;
-            }
-        }
-        return vmas.isEmpty() ? List.of("none") : vmas;
-    }
-
-    private static String attributes(Vma vma) {
-        StringJoiner text = new StringJoiner(" ");
-        text.add((vma.has(Vma.Flag.READ) ? "r" : "-") + (vma.has(Vma.Flag.WRITE) ? "w" : "-"));
-        text.add(Output.lower(vma.backing()));
-        if (vma.fileBacked()) {
-            text.add("off=" + vma.offset());
-        }
-        for (Vma.Flag flag : Vma.Flag.values()) {
-            if (vma.has(flag) && flag != Vma.Flag.READ && flag != Vma.Flag.WRITE) {
-                text.add(Output.lower(flag));
-            }
-        }
-        return text.toString();
     }
 }

@@ -54,12 +54,12 @@ public record PatchReport(Series series, RunContext context) {
             Reproducers.@Nullable Reproducer reproducer,
             CodeThatRan ran,
             Culprit culprit) {
-        List<String> lines = new ArrayList<>(wrap("First failing patch: " + culprit.text()));
+        List<String> blame = new ArrayList<>(wrap("First failing patch: " + culprit.text()));
         if (cex.finding().earlier().isEmpty()) {
-            lines.addAll(codeLines("in this program", ran.last()));
+            blame.addAll(codeLines("in this program", ran.last()));
         } else {
-            lines.addAll(codeLines("before the last program", ran.earlier()));
-            lines.addAll(codeLines("in the last program", ran.last()));
+            blame.addAll(codeLines("before the last program", ran.earlier()));
+            blame.addAll(codeLines("in the last program", ran.last()));
         }
         Path file = test.counterexample();
         if (file != null && reproducer != null) {
@@ -69,18 +69,18 @@ public record PatchReport(Series series, RunContext context) {
             body.addAll(List.of("", "C reproducer:", "  " + reproducerFile.getFileName()));
 
             boolean written = context.tryWrite(() -> {
-                Output.write(report, text(lines, body));
+                Output.write(report, mailText(blame, body));
                 Output.write(reproducerFile, reproducer.source());
             });
             if (written) {
-                lines.addAll(List.of("report: " + report, "C reproducer: " + reproducerFile));
-                reproducer.note().lines().forEach(line -> lines.addAll(Wrap.words("  ", Output.oneLine(line), WIDTH)));
+                blame.addAll(List.of("report: " + report, "C reproducer: " + reproducerFile));
+                reproducer.note().lines().forEach(line -> blame.addAll(Wrap.words("  ", Output.oneLine(line), WIDTH)));
             }
         }
         // patchesThatRan() numbers the patches from 1, and index() from 0.
         Predicate<HunkCoverage> isOfCulprit =
                 hunk -> hunk.patchesThatRan(series).contains(culprit.index() + 1);
-        return atLine(withLines(test, lines), cex.finding().failure().title(), ran.suspect(), isOfCulprit);
+        return atLine(withAddedDetail(test, blame), cex.finding().failure().title(), ran.suspect(), isOfCulprit);
     }
 
     private static List<String> codeLines(String where, CoverageReport ran) {
@@ -90,18 +90,18 @@ public record PatchReport(Series series, RunContext context) {
 
     /** Writes the report of a failure that needs no program: a crash at boot, or a lost feature. */
     public TestResult explainBoot(TestResult test, Culprit culprit) {
-        List<String> lines = new ArrayList<>(wrap("First failing patch: " + culprit.text()));
+        List<String> blame = new ArrayList<>(wrap("First failing patch: " + culprit.text()));
         List<String> body = new ArrayList<>(wrap(test.name() + ": " + test.text()));
         test.detail().lines().forEach(body::add);
         Path report = context.out().resolve(test.name().replaceAll("\\W+", "-") + ".txt");
-        if (context.tryWrite(() -> Output.write(report, text(lines, body)))) {
-            lines.add("report: " + report);
+        if (context.tryWrite(() -> Output.write(report, mailText(blame, body)))) {
+            blame.add("report: " + report);
         }
-        return withLines(test, lines);
+        return withAddedDetail(test, blame);
     }
 
     /** The text of a report: an introduction, the lines on the patch, and the description of the failure. */
-    private String text(List<String> blame, List<String> body) {
+    private String mailText(List<String> blame, List<String> body) {
         return Stream.of(
                         wrap("pagetwin found a failure with " + seriesName()
                                 + " applied. The base kernel does not fail this way."),
@@ -117,7 +117,7 @@ public record PatchReport(Series series, RunContext context) {
         return series.description().replaceFirst("^/(.*/)?(?=.)", "");
     }
 
-    private static TestResult withLines(TestResult test, List<String> lines) {
+    private static TestResult withAddedDetail(TestResult test, List<String> lines) {
         String detail = test.detail().stripTrailing();
         return test.withDetail((detail.isEmpty() ? "" : detail + "\n") + String.join("\n", lines));
     }
@@ -135,13 +135,12 @@ public record PatchReport(Series series, RunContext context) {
      * </ol>
      *
      * @param rule the kind of failure, for reports that group locations by it
-     * @param suspect whether a hunk belongs to the patch that is blamed
      */
-    public static TestResult atLine(TestResult test, String rule, CoverageReport ran, Predicate<HunkCoverage> suspect) {
+    public static TestResult atLine(TestResult test, String rule, CoverageReport ran, Predicate<HunkCoverage> isOfBlamedPatch) {
         Comparator<HunkCoverage> byLikelihood = Comparator.comparing((HunkCoverage hunk) -> hunk.count(Status.RAN) > 0)
                 .thenComparing(hunk -> hunk.count(Status.FOLDED) > 0)
                 .thenComparing(hunk -> !hunk.lines().isEmpty())
-                .thenComparing(suspect::test)
+                .thenComparing(isOfBlamedPatch::test)
                 .thenComparing(hunk -> hunk.count(Status.RAN));
         return ran.hunks().stream()
                 .max(byLikelihood)

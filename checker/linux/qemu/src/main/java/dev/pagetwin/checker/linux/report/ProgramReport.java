@@ -32,14 +32,14 @@ public record ProgramReport(String name, ProgramJudgement judged) {
     private static final int FAILURE_LINES_SHOWN = 10;
 
     /** Words by which a line of output seems to report a failure. */
-    private static final Pattern FAILURE =
+    private static final Pattern FAILURE_WORDS =
             Pattern.compile("(?i)fail|\\bnot ok\\b|\\berror|bail out|mismatch|\\bwrong\\b");
 
     /**
-     * The exceptions from {@link #FAILURE}: a line that starts with "ok" or "pass" (but not a count such as "pass: 3"),
-     * and a count of zero failures, as in "0 failed" or "fail: 0".
+     * The exceptions from {@link #FAILURE_WORDS}: a line that starts with "ok" or "pass" (but not a count such as
+     * "pass: 3"), and a count of zero failures, as in "0 failed" or "fail: 0".
      */
-    private static final Pattern SUCCESS =
+    private static final Pattern SUCCESS_WORDS =
             Pattern.compile("(?i)^\\W*(ok|pass(ed)?)\\b(?!: ?\\d)|\\b0 fail|\\bfail\\w*: ?0\\b(?!x)");
 
     private static final int LOG_LINES_SHOWN = 10;
@@ -55,7 +55,7 @@ public record ProgramReport(String name, ProgramJudgement judged) {
      */
     public List<String> detail(@Nullable Path file) {
         boolean withheld = withholdsAny();
-        List<String> output = output(judged.run());
+        List<String> output = outputLines(judged.run());
         List<String> kernelLog = kernelLogLines();
         List<String> lines = new ArrayList<>();
         if (withheld) {
@@ -77,9 +77,11 @@ public record ProgramReport(String name, ProgramJudgement judged) {
 
     /** Whether the {@link #detail} leaves out some of the output. */
     public boolean isAbridged() {
-        return withholdsAny()
-                || Math.max(output(judged.run()).size(), otherOutputOfBase().size()) > OUTPUT_LINES_SHOWN
-                || kernelLogLines().size() > LOG_LINES_SHOWN;
+        return withholdsAny() || hasLongOutput() || kernelLogLines().size() > LOG_LINES_SHOWN;
+    }
+
+    private boolean hasLongOutput() {
+        return Math.max(outputLines(judged.run()).size(), differingOutputOfBase().size()) > OUTPUT_LINES_SHOWN;
     }
 
     /** How the program ended on the base, and its output there if that differs. */
@@ -97,7 +99,7 @@ public record ProgramReport(String name, ProgramJudgement judged) {
         }
         List<String> lines = new ArrayList<>(List.of(heading + "; its output differs"));
         if (!withholdsAny()) {
-            lines.addAll(excerpt(otherOutputOfBase()));
+            lines.addAll(excerpt(differingOutputOfBase()));
         }
         return lines;
     }
@@ -106,14 +108,12 @@ public record ProgramReport(String name, ProgramJudgement judged) {
      * The output on the base. Empty if it equals the output on the tested kernel. Also empty if the base has failed,
      * since its output may then reveal a security bug.
      */
-    private List<String> otherOutputOfBase() {
+    private List<String> differingOutputOfBase() {
         Execution onBase = judged.onBase();
-        if (onBase == null
-                || !onBase.failures().isEmpty()
-                || onBase.output().equals(judged.run().output())) {
+        if (onBase == null || !onBase.failures().isEmpty()) {
             return List.of();
         }
-        return output(onBase);
+        return onBase.output().equals(judged.run().output()) ? List.of() : outputLines(onBase);
     }
 
     /** The lines of some output, as a report quotes them. */
@@ -133,7 +133,7 @@ public record ProgramReport(String name, ProgramJudgement judged) {
         int tailStart = Math.max(0, output.size() - OUTPUT_LINES_SHOWN);
         List<String> lines = new ArrayList<>();
         int failuresShown = 0;
-        int afterLastShown = 0;
+        int firstUnshownLine = 0;
         for (int i = 0; i < output.size(); i++) {
             if (i < tailStart) {
                 if (failuresShown == FAILURE_LINES_SHOWN || !tellsOfFailure(output.get(i))) {
@@ -142,17 +142,17 @@ public record ProgramReport(String name, ProgramJudgement judged) {
                 failuresShown++;
             }
             // Mark the skipped lines. If only the tail is shown, no marker is needed.
-            if (i > afterLastShown && failuresShown > 0) {
-                lines.add("  (" + Phrases.count(i - afterLastShown, "line") + " left out)");
+            if (i > firstUnshownLine && failuresShown > 0) {
+                lines.add("  (" + Phrases.count(i - firstUnshownLine, "line") + " left out)");
             }
             lines.add(QUOTE + output.get(i));
-            afterLastShown = i + 1;
+            firstUnshownLine = i + 1;
         }
         return lines;
     }
 
     private static boolean tellsOfFailure(String line) {
-        return FAILURE.matcher(line).find() && !SUCCESS.matcher(line).find();
+        return FAILURE_WORDS.matcher(line).find() && !SUCCESS_WORDS.matcher(line).find();
     }
 
     /** A note if a kernel with this config gives a program less address space than distributions do. */
@@ -177,14 +177,14 @@ public record ProgramReport(String name, ProgramJudgement judged) {
 
     /** The whole output, the kernel log, the kernel's failures, and the output on the base if that differs. */
     public String completeOutput() {
-        List<String> lines = new ArrayList<>(output(judged.run()));
+        List<String> lines = new ArrayList<>(outputLines(judged.run()));
         lines.addAll(kernelLogLines());
         judged.run().failures().forEach(failure -> lines.add(failure.text() + "\n" + failure.detail()));
-        otherOutputOfBase().forEach(line -> lines.add("  base: " + line));
+        differingOutputOfBase().forEach(line -> lines.add("  base: " + line));
         return String.join("\n", lines) + "\n";
     }
 
-    private static List<String> output(Execution execution) {
+    private static List<String> outputLines(Execution execution) {
         return printable(execution.output());
     }
 

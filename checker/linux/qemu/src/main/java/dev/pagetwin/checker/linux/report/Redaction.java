@@ -40,7 +40,7 @@ public final class Redaction {
         }
     }
 
-    /** Whether a failure of the base, or of a kernel without one, may be a security bug. */
+    /** Whether a failure of a released kernel may be a security bug. */
     public static boolean withholds(Finding ofReleased) {
         return Exposure.SAME_FAILURE.withholds(ofReleased);
     }
@@ -49,12 +49,12 @@ public final class Redaction {
     public static TestResult result(String name, Bug bug, boolean hasBase, Exposure exposure) {
         Finding finding = bug.finding();
         boolean withheld = exposure.withholds(finding);
-        return VerdictTable.judge(new TriagedFailure(name, bug, hasBase, withheld))
-                .withDetail(
-                        withheld
-                                ? ADVICE
-                                : String.join("\n", KernelCex.listingWithHeadings(finding)) + "\n"
-                                        + finding.failure().explanation());
+        TestResult result = VerdictTable.judge(new TriagedFailure(name, bug, hasBase, withheld));
+        if (withheld) {
+            return result.withDetail(ADVICE);
+        }
+        String calls = String.join("\n", KernelCex.listingWithHeadings(finding));
+        return result.withDetail(calls + "\n" + finding.failure().explanation());
     }
 
     /**

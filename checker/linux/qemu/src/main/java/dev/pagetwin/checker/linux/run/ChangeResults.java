@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
-import dev.pagetwin.checker.linux.report.SearchReport;
+import dev.pagetwin.checker.linux.report.ChangeText;
 import dev.pagetwin.checker.linux.report.SearchReport.ReportedChange;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Transition;
@@ -43,9 +43,9 @@ public record ChangeResults(KernelRun run, Policy policy) {
             if (run.summary().isNewChange(name, change.signature())) {
                 Supplier<String> culprit = policy.findCulprit.apply(change);
                 BehaviourChange evidence =
-                        new BehaviourChange(name, SearchReport.headline(change), change.signature(), policy.failsOnChange);
+                        new BehaviourChange(name, ChangeText.headline(change), change.signature(), policy.failsOnChange);
                 TestResult test = VerdictTable.judge(evidence)
-                        .withDetail(String.join("\n", SearchReport.details(change, transitions)));
+                        .withDetail(String.join("\n", ChangeText.details(change, transitions)));
                 Path file = run.failureReporter().path(cex, name + Counterexamples.EXTENSION);
                 test = new FailurePages(run).withHtmlReport(test, cex, run.failureReporter().cex(cex, file));
                 tests.add(run.failureReporter().write(cex, file) ? test.withCounterexample(file) : test);

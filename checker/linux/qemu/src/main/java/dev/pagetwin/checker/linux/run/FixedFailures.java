@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.report.ExcusedFailureNotes;
 import dev.pagetwin.checker.linux.triage.Judge;
 import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -30,7 +31,7 @@ record FixedFailures(KernelRun run) {
                 fixes.add(fix);
             }
         }
-        run.summary().reportFixes(fixes);
+        ExcusedFailureNotes.reportFixes(run.summary(), fixes);
     }
 
     /**

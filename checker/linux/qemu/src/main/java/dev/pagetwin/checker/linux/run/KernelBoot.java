@@ -13,6 +13,8 @@ import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.StockBaselines;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
+import dev.pagetwin.checker.linux.report.ExcusedFailureNotes;
+import dev.pagetwin.checker.linux.report.GuestLimitNotes;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.triage.Judge;
@@ -190,17 +192,17 @@ public final class KernelBoot {
     private static void runCommand(KernelRun run, Consumer<KernelRun> command) {
         KernelSummary summary = run.summary();
         VmConfig vm = run.target().vm();
-        summary.nameKernel(run.features());
+        GuestLimitNotes.nameKernel(summary, run.features());
         Prerequisites prerequisites = new Prerequisites(run.features());
         if (!VerdictTable.passes(prerequisites)) {
             summary.add(prerequisites);
             return;
         }
         reportMemoryOptions(vm, run.runner(), summary);
-        summary.reportMissingChecks(vm);
+        GuestLimitNotes.reportMissingChecks(summary, vm);
         command.accept(run);
         summary.addErrorsBetweenPrograms(run.runner().errorsBetweenPrograms());
-        summary.reportKnownBugs(run.reportedBugs());
+        ExcusedFailureNotes.reportKnownBugs(summary, run.reportedBugs());
     }
 
     /**

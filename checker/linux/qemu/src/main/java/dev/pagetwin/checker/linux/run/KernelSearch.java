@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.linux.report.GuestLimitNotes;
+import dev.pagetwin.checker.linux.report.ReplayNotes;
 import dev.pagetwin.checker.linux.run.SearchSetup.Search;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -223,8 +225,8 @@ public final class KernelSearch {
         run.summary().detail(Topic.SEARCHED, "seed " + seed);
         run.target().search().rerunInstructions().forEach(line -> run.summary().detail(Topic.RERUN, line));
 
-        run.summary().addReplayed(corpus.total().replayed());
-        run.summary().reportMissingFeatures(run.features());
+        ReplayNotes.addReplayed(run.summary(), corpus.total().replayed());
+        GuestLimitNotes.reportMissingFeatures(run.summary(), run.features());
     }
 
     /**

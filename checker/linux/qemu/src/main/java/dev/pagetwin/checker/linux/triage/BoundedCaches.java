@@ -74,7 +74,7 @@ final class BoundedCaches {
         }
         return LeakCounter.named(failure.subject(), kernel.pageSize())
                 .filter(counter -> counter.slab() && !counter.primary())
-                .map(counter -> patched.growthAfter(counter, finding.programs(), CACHE_FILLING_RUNS))
+                .map(counter -> patched.leakDetector(finding.programs()).growthAfter(counter, CACHE_FILLING_RUNS))
                 .orElse(CacheGrowth.UNKNOWN);
     }
 }

@@ -119,7 +119,7 @@ public sealed interface ComparisonEvidence extends Evidence {
                     report.stale(),
                     report.calls(),
                     report.differingCalls(),
-                    report.limits().size());
+                    report.titlesByLimit().size());
         }
 
         @Override

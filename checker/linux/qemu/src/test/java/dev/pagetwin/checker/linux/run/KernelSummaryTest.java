@@ -19,11 +19,16 @@ import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.report.CounterNotes;
+import dev.pagetwin.checker.linux.report.CoverageNotes;
+import dev.pagetwin.checker.linux.report.ExcusedFailureNotes;
+import dev.pagetwin.checker.linux.report.GuestLimitNotes;
 import dev.pagetwin.checker.linux.report.KernelCexPage;
 import dev.pagetwin.checker.linux.report.KernelReport;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.PatchReport;
 import dev.pagetwin.checker.linux.report.Redaction;
+import dev.pagetwin.checker.linux.report.ReplayNotes;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.FakeSearch;
@@ -109,7 +114,7 @@ class KernelSummaryTest {
         String path = "mm/" + "long/".repeat(20) + "a.c";
         summary.line(Topic.KERNEL, "Linux");
         summary.detail(Topic.BUILD, "3 files compiled");
-        summary.addReplayed(
+        ReplayNotes.addReplayed(summary, 
                 List.of(new JobResult.Replayed("old.cex", ReplayEnd.NOT_APPLICABLE, "needs KSM", Code.NONE)));
         summary.line(Topic.SKIPPED, "a feature");
         for (int i = 0; i < 30; i++) {
@@ -187,14 +192,14 @@ class KernelSummaryTest {
         RunContext context =
                 new RunContext(Budget.DEFAULT, 1, null, out, false, Progress.NONE, stop, Baseline.NONE, line -> {});
         KernelSummary summary = new KernelSummary();
-        return summary.report(summary.addCoverage(List.of(PASSED), coverage, new CoverageGate(75), stop), context, "")
+        return summary.report(CoverageNotes.addCoverage(summary, List.of(PASSED), coverage, new CoverageGate(75), stop), context, "")
                 .written(context, false);
     }
 
     @Test
     void skippedCounterexamplesAreGroupedByReason() {
         KernelSummary summary = new KernelSummary();
-        summary.addReplayed(List.of(
+        ReplayNotes.addReplayed(summary, List.of(
                 new JobResult.Replayed("x/a.cex", ReplayEnd.NOT_APPLICABLE, "step 1 (pin) races", Code.NONE),
                 new JobResult.Replayed("y/b.cex", ReplayEnd.NOT_APPLICABLE, "step 1 (pin) races", Code.NONE)));
         summary.report(List.of(PASSED), context(), "").written(context(), false);
@@ -205,18 +210,18 @@ class KernelSummaryTest {
     void aBrokenPromiseIsNotListedAsPassed() {
         Promise promise = Promise.ALL.get(0);
         Statistics counts = new Statistics();
-        assertThat(KernelSummary.statusOf(promise, counts)).isEqualTo("not checked");
+        assertThat(CounterNotes.statusOf(promise, counts)).isEqualTo("not checked");
         counts.add(CounterGroup.PROMISE, promise.name(), 9);
-        assertThat(KernelSummary.statusOf(promise, counts)).isEqualTo("9 calls passed");
+        assertThat(CounterNotes.statusOf(promise, counts)).isEqualTo("9 calls passed");
         counts.add(CounterGroup.BROKEN_PROMISE, promise.name(), 1);
-        assertThat(KernelSummary.statusOf(promise, counts)).isEqualTo("failed");
+        assertThat(CounterNotes.statusOf(promise, counts)).isEqualTo("failed");
     }
 
     @ParameterizedTest
     @CsvSource({"4096, false", "16384, true"})
     void saysThatLargerPagesHaveNoLargeSwapIn(int pageSize, boolean said) {
         KernelSummary summary = new KernelSummary();
-        summary.nameKernel(new Capabilities("7.3", pageSize, Map.of(), true));
+        GuestLimitNotes.nameKernel(summary, new Capabilities("7.3", pageSize, Map.of(), true));
 
         assertThat(summary.report(List.of(), context(), "").notes().stream()
                         .anyMatch(note -> note.text().contains("swap-in of whole large folios")))
@@ -288,8 +293,8 @@ class KernelSummaryTest {
     void onlyAPassingSeriesLeavesTheBackgroundToTheFile(String patch, Verdict verdict, boolean shown) {
         KernelSummary summary = new KernelSummary();
         summary.namePatch(patch);
-        summary.reportMissingFeatures(new Capabilities("7.3", 4096, Map.of(), false));
-        summary.reportKnownBugs(List.of(excused(Judgement.Rule.SAME_ON_BASE), excused(Judgement.Rule.OTHER_SETTINGS)));
+        GuestLimitNotes.reportMissingFeatures(summary, new Capabilities("7.3", 4096, Map.of(), false));
+        ExcusedFailureNotes.reportKnownBugs(summary, List.of(excused(Judgement.Rule.SAME_ON_BASE), excused(Judgement.Rule.OTHER_SETTINGS)));
         RunResult result = summary.report(List.of(TestResult.of("a", verdict, "")), context(), "")
                 .written(context(), false);
         String terminal = String.join("\n", result.summary());

@@ -5,7 +5,7 @@ import static dev.pagetwin.checker.linux.triage.JudgeTest.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
-import dev.pagetwin.checker.linux.oracle.finding.Timing;
+import dev.pagetwin.checker.linux.oracle.finding.RetimedReplay;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -29,7 +29,7 @@ class TimingTest {
             """)
     void findsTheFailureAgain(String bug, String difference, boolean sameProgram) {
         Finding recorded = finding(bug, PROGRAM);
-        Timing.Replay replay = Timing.replay(runner(bug + "; " + difference), recorded);
+        RetimedReplay replay = RetimedReplay.of(runner(bug + "; " + difference), recorded);
         assertThat(replay.failures().get(0).failure()).matches(recorded.failure()::sameAs);
         assertThat(replay.failures().get(0).program().equals(PROGRAM)).isEqualTo(sameProgram);
         assertThat(replay.variants() == 0).isEqualTo(sameProgram);
@@ -56,7 +56,7 @@ class TimingTest {
     }
 
     private static String titles(String kernel, Finding recorded) {
-        return Timing.replay(runner(kernel), recorded).failures().stream()
+        return RetimedReplay.of(runner(kernel), recorded).failures().stream()
                 .map(finding -> finding.failure().title())
                 .collect(Collectors.joining(", "));
     }

@@ -20,8 +20,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class Btf {
     private static final short MAGIC = (short) 0xeb9f;
 
-    /** The offsets of the header's fields, and then the header's minimum size. */
-    private static final int HEADER_LENGTH = 4, TYPES_START = 8, TYPES_LENGTH = 12, NAMES_START = 16, HEADER_BYTES = 24;
+    // The positions of the header's fields, in bytes.
+    private static final int HEADER_LENGTH_FIELD = 4;
+    private static final int TYPES_START_FIELD = 8;
+    private static final int TYPES_LENGTH_FIELD = 12;
+    private static final int NAMES_START_FIELD = 16;
+
+    private static final int MIN_HEADER_BYTES = 24;
+
+    // The positions of the second and third word of a type, a member or an enumerator. The first word is its name.
+    private static final int TYPE_INFO_FIELD = 4;
+    private static final int TYPE_SIZE_FIELD = 8;
+    private static final int MEMBER_TYPE_FIELD = 4;
+    private static final int MEMBER_OFFSET_FIELD = 8;
+    private static final int ENUMERATOR_VALUE_FIELD = 4;
 
     /** The kinds of type whose record is followed by more data. */
     private static final int INT = 1,
@@ -47,12 +59,12 @@ final class Btf {
      * One type.
      *
      * @param size the size of a structure or union, in bytes
-     * @param items where its {@code count} members or enumerators start in the data
+     * @param itemsStart where its {@code count} members or enumerators start in the data
      */
-    private record Type(int kind, int size, int count, int items) {
+    private record Type(int kind, int size, int count, int itemsStart) {
         /** The position after this type's items, where the next type starts. */
         int end() {
-            return items
+            return itemsStart
                     + switch (kind) {
                         case INT, VARIABLE, DECLARATION_TAG -> Integer.BYTES;
                         case ARRAY -> 3 * Integer.BYTES;
@@ -80,14 +92,14 @@ final class Btf {
     /** @throws Unsupported if the bytes are no little-endian BTF */
     static Btf parse(byte[] bytes) {
         ByteBuffer data = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        if (bytes.length < HEADER_BYTES || data.getShort(0) != MAGIC) {
+        if (bytes.length < MIN_HEADER_BYTES || data.getShort(0) != MAGIC) {
             throw new Unsupported("the kernel has no BTF; build it with CONFIG_DEBUG_INFO_BTF");
         }
         // The offsets in the header count from the end of the header.
-        int body = data.getInt(HEADER_LENGTH);
-        Btf btf = new Btf(data, body + data.getInt(NAMES_START));
-        int at = body + data.getInt(TYPES_START);
-        int end = at + data.getInt(TYPES_LENGTH);
+        int headerEnd = data.getInt(HEADER_LENGTH_FIELD);
+        Btf btf = new Btf(data, headerEnd + data.getInt(NAMES_START_FIELD));
+        int at = headerEnd + data.getInt(TYPES_START_FIELD);
+        int end = at + data.getInt(TYPES_LENGTH_FIELD);
         while (at < end) {
             at = btf.addType(at).end();
         }
@@ -96,17 +108,17 @@ final class Btf {
 
     /** Parses and records the type that starts at a position. */
     private Type addType(int at) {
-        int info = data.getInt(at + Integer.BYTES);
+        int info = data.getInt(at + TYPE_INFO_FIELD);
         int kind = (info >> KIND_SHIFT) & KIND_MASK;
         int count = info & COUNT_MASK;
-        int size = data.getInt(at + 2 * Integer.BYTES);
+        int size = data.getInt(at + TYPE_SIZE_FIELD);
         Type type = new Type(kind, size, count, at + TYPE_BYTES);
         types.add(type);
         if (kind == STRUCT) {
             structs.putIfAbsent(name(at), type);
         } else if (kind == ENUM) {
-            for (int item = type.items(); item < type.end(); item += ENUMERATOR_BYTES) {
-                enumerators.putIfAbsent(name(item), (long) data.getInt(item + Integer.BYTES));
+            for (int item = type.itemsStart(); item < type.end(); item += ENUMERATOR_BYTES) {
+                enumerators.putIfAbsent(name(item), (long) data.getInt(item + ENUMERATOR_VALUE_FIELD));
             }
         }
         return type;
@@ -145,15 +157,15 @@ final class Btf {
         if (type.kind() != STRUCT && type.kind() != UNION) {
             return null;
         }
-        for (int item = type.items(); item < type.end(); item += MEMBER_BYTES) {
-            int bitOffset = data.getInt(item + 2 * Integer.BYTES) & BIT_OFFSET_MASK;
+        for (int item = type.itemsStart(); item < type.end(); item += MEMBER_BYTES) {
+            int bitOffset = data.getInt(item + MEMBER_OFFSET_FIELD) & BIT_OFFSET_MASK;
             long offset = bitOffset / Byte.SIZE;
             String name = name(item);
             if (name.equals(member)) {
                 return offset;
             }
             // A member without a name is an anonymous structure or union, whose members count too.
-            int typeId = data.getInt(item + Integer.BYTES);
+            int typeId = data.getInt(item + MEMBER_TYPE_FIELD);
             Long inner = name.isEmpty() ? offsetOf(types.get(typeId - 1), member) : null;
             if (inner != null) {
                 return offset + inner;

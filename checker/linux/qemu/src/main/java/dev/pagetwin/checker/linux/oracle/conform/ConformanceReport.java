@@ -21,19 +21,20 @@ import java.util.TreeMap;
 /**
  * The report of a {@link Conformance} search: how much was compared, and where Linux and the model differ.
  *
- * <p>Mismatches are grouped by their {@linkplain Mismatch#title title}. A {@link ModelLimit} is a known difference
- * between the model and Linux, and lists the titles that it explains. Two things need attention: a mismatch that no
- * limit explains ({@link #unlisted}), and a listed title that Linux no longer shows ({@link #stale}).
+ * <p>Alike mismatches share a {@linkplain Mismatch#title title}, such as
+ * {@code load on swap-entry no-folio: +writable -read-only}. A {@link ModelLimit} is a known difference between the
+ * model and Linux, and lists the titles that it explains. Two things need attention: {@link #unlisted}, which no limit
+ * explains, and {@link #stale}, which a limit lists although Linux no longer shows them.
  *
- * @param limits the titles that each limit explains
+ * @param titlesByLimit the titles that each limit explains
  */
-public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>> limits) {
+public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List<String>> titlesByLimit) {
     /** The report for a kernel of some release, with the limits that apply to that release. */
     public static ConformanceReport of(Conformance search, LinuxRelease release) {
-        Map<ModelLimit, List<String>> limits = new LinkedHashMap<>();
-        ModelLimit.ALL.forEach(limit -> limits.put(limit, limit.titlesOn(release)));
-        limits.values().removeIf(List::isEmpty);
-        return new ConformanceReport(search, limits);
+        Map<ModelLimit, List<String>> titlesByLimit = new LinkedHashMap<>();
+        ModelLimit.ALL.forEach(limit -> titlesByLimit.put(limit, limit.titlesOn(release)));
+        titlesByLimit.values().removeIf(List::isEmpty);
+        return new ConformanceReport(search.results(), titlesByLimit);
     }
 
     /**
@@ -41,73 +42,69 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
      * workloads, where an unseen title does not mean that its limit is stale.
      */
     public ConformanceReport withoutUnseenLimits() {
-        Map<ModelLimit, List<String>> seen = new LinkedHashMap<>(limits);
+        Map<ModelLimit, List<String>> seen = new LinkedHashMap<>(titlesByLimit);
         seen.replaceAll((limit, titles) ->
-                titles.stream().filter(title -> !mismatches(title).isEmpty()).toList());
+                titles.stream().filter(title -> !mismatchesTitled(title).isEmpty()).toList());
         seen.values().removeIf(List::isEmpty);
-        return new ConformanceReport(search, seen);
-    }
-
-    /** The titles that any limit explains. */
-    private List<String> listed() {
-        return limits.values().stream().flatMap(List::stream).toList();
+        return new ConformanceReport(results, seen);
     }
 
     /** The titles of the differences that no limit explains. */
     public List<String> unlisted() {
-        return search.mismatches.keySet().stream()
-                .filter(title -> !unexplained(title).isEmpty())
+        return results.mismatches.keySet().stream()
+                .filter(title -> !unexplainedMismatches(title).isEmpty())
                 .toList();
     }
 
-    /**
-     * The mismatches with this title that no limit explains.
-     *
-     * <p>Some limits have a {@link PlanLimit}, which the model reports whenever a call runs into it. A limit of this
-     * kind explains a mismatch only if the model has reported it during the calls of that mismatch. Otherwise
-     * {@code pagetwin linux run} would give the user no warning of the difference.
-     */
-    private List<Mismatch> unexplained(String title) {
-        List<Mismatch> left = new ArrayList<>(mismatches(title));
-        limits.forEach((limit, titles) -> {
-            // Null if the model never reports this limit. Then the limit explains every mismatch with its titles.
-            PlanLimit reported = limit.name();
+    private List<Mismatch> unexplainedMismatches(String title) {
+        List<Mismatch> unexplained = new ArrayList<>(mismatchesTitled(title));
+        titlesByLimit.forEach((limit, titles) -> {
             if (titles.contains(title)) {
-                left.removeIf(
-                        mismatch -> reported == null || mismatch.limitsMet().contains(reported));
+                unexplained.removeIf(mismatch -> appliesTo(limit, mismatch));
             }
         });
-        return left;
+        return unexplained;
     }
 
-    /** The titles among the limits that Linux did not show. */
+    /**
+     * Whether a limit explains a mismatch whose title it lists. For some limits, the model warns the user whenever a
+     * call runs into them. Such a limit counts only if the calls of the mismatch have raised that warning, since
+     * otherwise the user would not learn of the difference.
+     */
+    private static boolean appliesTo(ModelLimit limit, Mismatch mismatch) {
+        PlanLimit warning = limit.name();
+        return warning == null || mismatch.limitsMet().contains(warning);
+    }
+
+    /** The titles that a limit lists, and that Linux did not show. */
     public List<String> stale() {
-        return listed().stream()
-                .filter(title -> !search.mismatches.containsKey(title))
+        return titlesByLimit.values().stream()
+                .flatMap(List::stream)
+                .filter(title -> !results.mismatches.containsKey(title))
                 .toList();
     }
 
     /** The number of calls that were compared. */
     public int calls() {
-        return search.searched.values().stream()
-                .mapToInt(Conformance.Searched::calls)
+        return results.sizeByWorkload.values().stream()
+                .mapToInt(ConformanceResults.SearchSize::calls)
                 .sum();
     }
 
     /** The number of calls after which Linux and the model have differed. */
     public int differingCalls() {
-        return search.mismatches.values().stream().mapToInt(List::size).sum();
+        return results.mismatches.values().stream().mapToInt(List::size).sum();
     }
 
     /** A line for each page state that was seen, which says whether Linux, the model or both have shown it. */
     public List<String> states() {
-        Map<String, String> sides = new TreeMap<>();
-        search.inModel.states().forEach(state -> sides.put(state.toString(), "model  "));
-        for (AbstractPage state : search.inLinux.states()) {
-            sides.put(state.toString(), search.inModel.states().contains(state) ? "both   " : "Linux  ");
+        Map<String, String> labelByState = new TreeMap<>();
+        results.inModel.states().forEach(state -> labelByState.put(state.toString(), "model  "));
+        for (AbstractPage state : results.inLinux.states()) {
+            labelByState.put(state.toString(), results.inModel.states().contains(state) ? "both   " : "Linux  ");
         }
         List<String> lines = new ArrayList<>();
-        sides.forEach((state, side) -> lines.add(side + state));
+        labelByState.forEach((state, label) -> lines.add(label + state));
         lines.add("");
         return lines;
     }
@@ -117,22 +114,25 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
         List<List<String>> paragraphs = new ArrayList<>();
         paragraphs.add(workloadTable().lines(colours));
         paragraphs.add(comparisonTable().lines(colours));
-        // Here "any" is the litmus test's keyword for every possible call.
+        // This paragraph explains the column "followed". A workload that comes from a litmus test first makes the
+        // test's own calls. From a few of the states in which these end, the search then tries every call, which the
+        // language of litmus tests calls "any".
         paragraphs.add(Wrap.words(
                 "followed: ",
-                "the distinct end states of a litmus test that any has followed, at most " + Conformance.MAX_FOLLOWED
+                "the distinct end states of a litmus test that any has followed, at most " + Conformance.MAX_END_STATES_SEARCHED
                         + ". A case that is cut short has none."));
-        if (!search.lacking.isEmpty()) {
-            paragraphs.add(Wrap.words("not modelled: ", String.join("; ", search.lacking)));
+        if (!results.missingFeatures.isEmpty()) {
+            paragraphs.add(Wrap.words("not modelled: ", String.join("; ", results.missingFeatures)));
         }
-        if (!search.cutShort.isEmpty()) {
-            List<String> ends = new ArrayList<>();
-            search.cutShort.forEach(
-                    (workload, call) -> ends.add(workload + " at " + call.type().text()));
-            paragraphs.add(Wrap.words("cut short: ", String.join("; ", ends)));
+        if (!results.callThatEndedStart.isEmpty()) {
+            // The workloads whose fixed first calls could not all be compared.
+            List<String> stops = new ArrayList<>();
+            results.callThatEndedStart.forEach(
+                    (workload, call) -> stops.add(workload + " at " + call.type().text()));
+            paragraphs.add(Wrap.words("cut short: ", String.join("; ", stops)));
         }
-        limits.forEach((limit, titles) -> paragraphs.add(describe(limit, titles)));
-        unlisted().forEach(title -> paragraphs.add(describe(unexplained(title))));
+        titlesByLimit.forEach((limit, titles) -> paragraphs.add(describeLimit(limit, titles)));
+        unlisted().forEach(title -> paragraphs.add(describeDifference(unexplainedMismatches(title))));
         List<String> lines = new ArrayList<>();
         for (List<String> paragraph : paragraphs) {
             lines.addAll(paragraph);
@@ -145,10 +145,10 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
     private Table workloadTable() {
         // A ">" aligns a column to the right.
         Table table = new Table("workload", ">followed", ">states", ">calls", ">depth", "exhausted");
-        for (Conformance.Searched workload : search.searched.values()) {
-            long endStates = search.endStates(workload.workload());
-            String followed = Math.min(endStates, Conformance.MAX_FOLLOWED) + " of " + endStates;
-            String exhausted = workload.exhausted() ? "yes" : "no";
+        for (ConformanceResults.SearchSize workload : results.sizeByWorkload.values()) {
+            long endStates = results.countEndStates(workload.workload());
+            String followed = Math.min(endStates, Conformance.MAX_END_STATES_SEARCHED) + " of " + endStates;
+            String exhausted = workload.isExhausted() ? "yes" : "no";
             table.row(workload.workload(), followed, workload.states(), workload.calls(), workload.depth(), exhausted);
         }
         return table;
@@ -157,8 +157,8 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
     /** How many states and changes of a page each side has shown. */
     private Table comparisonTable() {
         Table table = new Table("of one page", ">Linux", ">model", ">only Linux", ">only model");
-        addCounts(table, "states", search.inLinux.states(), search.inModel.states());
-        addCounts(table, "changes", search.inLinux.changes(), search.inModel.changes());
+        addCounts(table, "states", results.inLinux.states(), results.inModel.states());
+        addCounts(table, "changes", results.inLinux.changes(), results.inModel.changes());
         return table;
     }
 
@@ -168,15 +168,15 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
         table.row(name, linux.size(), model.size(), linux.size() - inBoth, model.size() - inBoth);
     }
 
-    private List<Mismatch> mismatches(String title) {
-        return search.mismatches.getOrDefault(title, List.of());
+    private List<Mismatch> mismatchesTitled(String title) {
+        return results.mismatches.getOrDefault(title, List.of());
     }
 
     /** The paragraph for a limit, with the number of calls for each of its titles. */
-    private List<String> describe(ModelLimit limit, List<String> titles) {
+    private List<String> describeLimit(ModelLimit limit, List<String> titles) {
         List<String> lines = new ArrayList<>(Wrap.words("limit: ", limit.difference() + " " + limit.reason()));
         for (String title : titles) {
-            int calls = mismatches(title).size();
+            int calls = mismatchesTitled(title).size();
             lines.addAll(Wrap.words(
                     "  ", title + " (" + (calls == 0 ? "stale: not seen" : Phrases.count(calls, "call")) + ")"));
         }
@@ -184,7 +184,7 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
     }
 
     /** The paragraph for unexplained mismatches with one title, which shows the mismatch with the shortest program. */
-    private static List<String> describe(List<Mismatch> alike) {
+    private static List<String> describeDifference(List<Mismatch> alike) {
         Mismatch shortest = Collections.min(
                 alike,
                 Comparator.comparingInt(mismatch -> mismatch.program().calls().size()));

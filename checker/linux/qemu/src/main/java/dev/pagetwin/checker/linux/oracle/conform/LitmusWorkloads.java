@@ -42,9 +42,9 @@ public final class LitmusWorkloads {
     }
 
     /**
-     * Returns a workload for each case of a test, in reverse order. A test may use {@code any} itself, and
-     * {@code testCase.choice()} then has the calls that {@code any} stands for in that case. Cases with more than one
-     * chosen call are left out. Cases without a chosen call come first in the result.
+     * Returns a workload for each case of a test, in reverse order. If the test uses {@code any} itself, each case has
+     * <i>chosen</i> calls in its place. Cases without a chosen call come first in the result, and cases with more than
+     * one are left out.
      */
     static List<KernelWorkload> of(String name, String text) {
         List<Program> starts = Litmus.parse(name, text).cases().stream()
@@ -96,11 +96,9 @@ public final class LitmusWorkloads {
         int scale = KernelWorkload.scale(start.setup());
         int modelPages = divideRoundingUp(start.setup().get(Arg.PAGES), scale);
         Call setup = start.setup().with(Arg.PAGES, Math.max(2, modelPages));
-        // In a scaled workload, drop the calls that take an address but no length. They would change only one of the
-        // many real pages that a page of the model stands for.
+        // If a page of the model stands for many real pages, a call must not change only one of them.
         List<Call> following = calls.stream()
-                .filter(call ->
-                        scale == 1 || call.type().takes(Arg.LEN) || !call.type().takes(Arg.VA))
+                .filter(call -> scale == 1 || !touchesSinglePage(call))
                 .map(call -> scaledDown(call, scale))
                 .distinct()
                 .toList();
@@ -108,6 +106,10 @@ public final class LitmusWorkloads {
                 new Program(setup, start.map(call -> scaledDown(call, scale)).calls());
         return new KernelWorkload(
                 name, scaled, following, /* depth= */ 1, /* everyPolicy= */ false, /* recorded= */ false);
+    }
+
+    private static boolean touchesSinglePage(Call call) {
+        return call.type().takes(Arg.VA) && !call.type().takes(Arg.LEN);
     }
 
     private static int divideRoundingUp(int pages, int scale) {

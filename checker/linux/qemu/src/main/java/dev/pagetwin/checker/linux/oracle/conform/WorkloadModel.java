@@ -99,13 +99,13 @@ final class WorkloadModel {
     /** The state before any call. */
     private final State boot;
 
-    WorkloadModel(KernelWorkload workload, KernelChoices usual) {
+    WorkloadModel(KernelWorkload workload, KernelChoices usualChoices) {
         Bounds bounds = workload.bounds();
         this.workload = workload;
         this.comparedPages = workload.comparedPages();
         this.plans = workload.plans();
         // Even with every policy, only the operations that the kernel's release has are used.
-        this.choices = workload.everyPolicy() ? KernelChoices.everyPolicy(usual::hasOperation) : usual;
+        this.choices = workload.everyPolicy() ? KernelChoices.everyPolicy(usualChoices::hasOperation) : usualChoices;
         this.kernel = Designs.reference().boot(bounds);
         this.reference = new Implementation(kernel, bounds);
         boolean hasContpte = bounds.cont() > 0;
@@ -123,30 +123,30 @@ final class WorkloadModel {
     /** Makes a call in each of some states. */
     Ends after(Set<State> states, Call call) {
         Ends ends = new Ends(new LinkedHashMap<>(), new TreeSet<>(), EnumSet.noneOf(PlanLimit.class));
-        Map<Point, Set<Sighting>> reached = new HashMap<>();
+        Map<Point, Set<Sighting>> sureArrowsByPoint = new HashMap<>();
         Plan plan = plans.of(call);
         for (State state : states) {
-            follow(new Point(state, plan), /* arrows= */ Set.of(), reached, ends);
+            followAllPaths(new Point(state, plan), /* arrows= */ Set.of(), sureArrowsByPoint, ends);
         }
         return ends;
     }
 
     /**
      * Follows every path from a point to the end of the call, depth first, and adds the results to {@code ends}.
-     * {@code arrows} are the arrows that this path has taken so far. {@code reached} maps each visited point to its
-     * sure arrows.
+     * {@code arrows} are the arrows that this path has taken so far. {@code sureArrowsByPoint} maps each visited point
+     * to its sure arrows.
      */
-    private void follow(Point point, Set<Sighting> arrows, Map<Point, Set<Sighting>> reached, Ends ends) {
+    private void followAllPaths(Point point, Set<Sighting> arrows, Map<Point, Set<Sighting>> sureArrowsByPoint, Ends ends) {
         Set<Sighting> sure = arrows;
         // The usual policy hardly branches, so remembering its points would cost more than it saves.
         if (workload.everyPolicy()) {
-            Set<Sighting> known = reached.get(point);
+            Set<Sighting> known = sureArrowsByPoint.get(point);
             if (known != null && arrows.containsAll(known)) {
                 // This path has taken every arrow that is sure at this point, so a second visit would change nothing.
                 return;
             }
             sure = known == null ? arrows : intersection(known, arrows);
-            reached.put(point, sure);
+            sureArrowsByPoint.put(point, sure);
         }
         State state = point.state();
         for (PlanMove move : point.rest().nextMoves(state.machine(), choices)) {
@@ -156,9 +156,9 @@ final class WorkloadModel {
             if (op instanceof Shmem.Add && workload.start().setup().has(Arg.ORDER)) {
                 ends.lacking().add("large shmem folios");
             } else if (op != null) {
-                State after = step(state, op);
+                State after = applyOperation(state, op);
                 Set<Sighting> arrowsAfter = workload.recorded() ? withArrows(sure, state, op, after) : sure;
-                follow(new Point(after, move.remainingPlan()), arrowsAfter, reached, ends);
+                followAllPaths(new Point(after, move.remainingPlan()), arrowsAfter, sureArrowsByPoint, ends);
             } else if (move.isUnsupported()) {
                 // The last remark says what the model lacks.
                 ends.lacking().add(move.remarks().get(move.remarks().size() - 1).value());
@@ -181,7 +181,7 @@ final class WorkloadModel {
     }
 
     /** Applies an operation to the specification, and to the reference implementation if that runs too. */
-    private State step(State state, Op op) {
+    private State applyOperation(State state, Op op) {
         Machine after = op.step(state.machine()).machine();
         if (!restoreImplementation(state)) {
             return new State(after, /* implementation= */ null);

@@ -18,18 +18,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A failure, together with the programs that cause it. Runs are deterministic, so these programs always fail in this
  * way on the same kernel.
  *
- * <p>Triage also uses a finding as a question. It derives a <i>variant</i> with other programs ({@link #with},
- * {@link #alone}), and asks whether these programs fail in the same way. So in a variant, the failure is only expected.
- * It runs the variant ({@link #runOn}), and looks for the failure in the outcome ({@link #in}). The <i>base</i> is the
- * kernel without the patch, and {@code tested} has the patch.
- *
- * <p>A <i>leak reading</i> is one look at the kernel's leak counters while the programs are repeated; see
- * {@link Runner#check}.
+ * <p>Triage, which decides whether a patch is to blame, also asks whether other programs fail in the same way. For
+ * that it derives a <i>variant</i> ({@link #with}), whose failure is only expected. It runs the variant
+ * ({@link #runOn}), and looks for the failure in the outcome ({@link #in}). Among the runners, {@code tested} has the
+ * patch and {@code base} does not.
  *
  * @param earlier the programs that run before the failing one, from a fresh boot on. Most failures need none.
  * @param program the failing program
  */
 public record Finding(List<Program> earlier, Program program, Failure failure) {
+    /** The number of readings of the leak counters that skips the leak check. */
+    private static final int NO_LEAK_CHECK = 0;
+
     public Finding {
         earlier = List.copyOf(earlier);
     }
@@ -86,7 +86,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * failure names no call, or if the kernel has crashed, since any call may have caused the crash.
      */
     public Finding cut() {
-        return failure.call() == 0 || failure.crashed() ? this : with(ProgramSlice.through(program, failure.call()));
+        return failure.call() == Failure.NO_CALL || failure.crashed() ? this : with(ProgramSlice.through(program, failure.call()));
     }
 
     /**
@@ -99,7 +99,6 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         if (!isFollowedByCrash) {
             return null;
         }
-        // Null if the base does not have the wrong value.
         Finding onBase = in(base.run(earlier, program, /* profile= */ false));
         if (onBase == null || onBase.failure.crashed()) {
             return null;
@@ -116,13 +115,13 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Returns how many leak readings the runs of this finding's variants need. A crash that names no call may need the
-     * leak check to appear. This method tries a run without the leak check. If that run crashes too, it returns 0,
-     * which makes all later runs far cheaper.
+     * Returns how often the runs of this finding's variants must read the leak counters. A crash that names no call
+     * may need the leak check to appear. This method tries a run without the leak check. If that run crashes too, it
+     * returns 0, which makes all later runs far cheaper.
      */
     public int leakReadingsNeededOn(Runner runner) {
-        boolean crashesWithoutLeakCheck = isCrashWithoutCall() && isShownIn(runOn(runner, /* leakReadings= */ 0));
-        return crashesWithoutLeakCheck ? 0 : Runner.FEW_LEAK_READINGS;
+        boolean crashesWithoutLeakCheck = isCrashWithoutCall() && isShownIn(runOn(runner, NO_LEAK_CHECK));
+        return crashesWithoutLeakCheck ? NO_LEAK_CHECK : Runner.FEW_LEAK_READINGS;
     }
 
     private boolean isShownIn(Outcome outcome) {
@@ -131,7 +130,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
 
     /** Whether the failure is a crash or a broken TLB rule that belongs to no call. */
     private boolean isCrashWithoutCall() {
-        return failure.source().inKernel() && failure.call() == 0;
+        return failure.source().inKernel() && failure.call() == Failure.NO_CALL;
     }
 
     /**
@@ -141,7 +140,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      */
     public Outcome runOn(Runner runner, int leakReadings) {
         // A failure at a call shows without the leak check.
-        boolean needsLeakCheck = failure.call() == 0 && leakReadings > 0;
+        boolean needsLeakCheck = failure.call() == Failure.NO_CALL && leakReadings > NO_LEAK_CHECK;
         return needsLeakCheck
                 ? runner.check(earlier, program, leakReadings)
                 : runner.run(earlier, program, /* profile= */ false);
@@ -153,7 +152,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      */
     public BitSet coverageOn(Runner runner) {
         BitSet executed = new BitSet();
-        Outcome outcome = runOn(runner, /* leakReadings= */ 0);
+        Outcome outcome = runOn(runner, NO_LEAK_CHECK);
         outcome.trace().addCoverageTo(executed);
         if (isCrashWithoutCall() && !outcome.crashed()) {
             Trace settling = runner.vm().settle();
@@ -186,7 +185,8 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
             // An earlier program has crashed the kernel.
             return null;
         }
-        // No single run lists a regression among its failures, so look for its recorded value instead.
+        // A regression is found by comparing two kernels, so it is not among the failures of one outcome. Look for the
+        // value that the patched kernel has returned instead.
         if (Regression.shownBy(outcome, failure)) {
             return this;
         }
@@ -206,7 +206,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     public boolean completesAlikeOn(Runner fixed, Runner failing) {
         Outcome after = fixed.run(earlier, program, /* profile= */ false);
         Trace before = failing.run(earlier, program, /* profile= */ false).trace();
-        int callsBeforeFailure = failure.call() == 0 ? program.calls().size() : failure.call() - 1;
+        int callsBeforeFailure = failure.call() == Failure.NO_CALL ? program.calls().size() : failure.call() - 1;
         for (int number = 1; number <= callsBeforeFailure; number++) {
             Trace.Completion was = before.completion(number);
             Trace.Completion now = after.trace().completion(number);
@@ -215,7 +215,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
             }
         }
         // A failure that names no call may come from the leak check, so that check must work on the fixed kernel.
-        return after.completed() && (failure.call() > 0 || checksLeaksAlike(fixed, failing));
+        return after.completed() && (failure.call() > Failure.NO_CALL || checksLeaksAlike(fixed, failing));
     }
 
     /** Whether a call has the same result in two runs, and has met an injected failure in both or in neither. */
@@ -255,9 +255,11 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     /** Like {@link #failsAlikeOn(Runner)}, with a given number of leak readings. */
     public boolean failsAlikeOn(Runner runner, int leakReadings) {
         Finding same = in(runOn(runner, leakReadings));
-        return same != null
-                && same.failure.call() == failure.call()
-                && same.failure.amount() >= failure.amount()
-                && (same.failure.crashed() || !failure.crashed());
+        if (same == null || same.failure.call() != failure.call()) {
+            return false;
+        }
+        boolean leaksAsMuch = same.failure.amount() >= failure.amount();
+        boolean crashesAsWell = same.failure.crashed() || !failure.crashed();
+        return leaksAsMuch && crashesAsWell;
     }
 }

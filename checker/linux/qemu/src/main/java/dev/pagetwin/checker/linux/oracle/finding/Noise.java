@@ -62,10 +62,10 @@ public final class Noise {
      * Tries the variants on the base, and then on the patched kernel. Runs no more of them than the decision needs.
      *
      * @param variants consumed one at a time, so the stream may end once the runs have used up a budget
-     * @param repeats in how many variants the patched kernel must show the difference
+     * @param requiredRepeats in how many variants the patched kernel must show the difference
      */
     public static <V extends Object> Decision<V> decide(
-            Stream<V> variants, Function<V, Sighting> onBase, Predicate<V> onPatched, int repeats, Stop stop) {
+            Stream<V> variants, Function<V, Sighting> onBase, Predicate<V> onPatched, int requiredRepeats, Stop stop) {
         List<V> tried = new ArrayList<>();
         // Run the variants on the base until it shows the difference or gives no answer. The stream is lazy, so no
         // later variant runs, and the last element of "tried" is the deciding variant.
@@ -80,21 +80,21 @@ public final class Noise {
             case SHOWN -> new Decision<V>(Cause.BASE, tried.get(tried.size() - 1), tried.size());
             case UNKNOWN -> new Decision<V>(Cause.UNKNOWN, /* witness= */ null, tried.size() - 1);
             case ABSENT ->
-                new Decision<V>(repeatOnPatched(tried, onPatched, repeats, stop), /* witness= */ null, tried.size());
+                new Decision<V>(repeatOnPatched(tried, onPatched, requiredRepeats, stop), /* witness= */ null, tried.size());
         };
     }
 
     /** Decides a difference that need not repeat in any variant, such as a crash: a correct kernel never crashes. */
     public static <V extends Object> Decision<V> decide(Stream<V> variants, Function<V, Sighting> onBase, Stop stop) {
-        return decide(variants, onBase, /* onPatched= */ variant -> true, /* repeats= */ 0, stop);
+        return decide(variants, onBase, /* onPatched= */ variant -> true, /* requiredRepeats= */ 0, stop);
     }
 
     /**
      * Runs variants on the patched kernel until enough of them have shown the difference, or too few are left for that.
      */
     private static <V extends Object> Cause repeatOnPatched(
-            List<V> variants, Predicate<V> onPatched, int repeats, Stop stop) {
-        int stillNeeded = repeats;
+            List<V> variants, Predicate<V> onPatched, int requiredRepeats, Stop stop) {
+        int stillNeeded = requiredRepeats;
         for (int next = 0; stillNeeded > 0 && stillNeeded <= variants.size() - next; next++) {
             if (stop.shouldStop()) {
                 return Cause.UNKNOWN;

@@ -66,40 +66,45 @@ public record Signature(String title, SortedSet<String> prerequisites) {
         }
         for (Arg arg : call.type().args()) {
             if (call.has(arg)) {
-                switch (arg) {
-                    case ORDER -> prerequisites.add("large-folios");
-                    case MAP -> prerequisites.add(call.is(arg, "droppable") ? "droppable" : "file");
-                    case MTE -> {
-                        // MTE itself is usual. Only turning it on after mmap is a prerequisite.
-                        if (call.type() == CallType.MPROTECT) {
-                            prerequisites.add("late-mte");
-                        }
-                    }
-                    case PROT, FILE, IO -> prerequisites.add(arg.text() + "=" + arg.text(call.get(arg)));
-                    case UNCHECKED,
-                            HANDLER,
-                            TRACKING,
-                            POOL,
-                            WIDE,
-                            LOW,
-                            TAGGED,
-                            ORIGIN,
-                            DEVICE,
-                            GROWSDOWN,
-                            HUGETLB,
-                            DONTUNMAP,
-                            WP,
-                            ZSWAP,
-                            LIMIT,
-                            IO_ERRORS,
-                            FAIL_NTH,
-                            RACE,
-                            KILL -> prerequisites.add(arg.text());
-                    default -> {}
-                }
+                addPrerequisiteOf(arg, call, prerequisites);
             }
         }
         return prerequisites;
+    }
+
+    /** Adds the word for an argument that a call has, unless the argument is usual. */
+    private static void addPrerequisiteOf(Arg arg, Call call, List<String> prerequisites) {
+        switch (arg) {
+            case ORDER -> prerequisites.add("large-folios");
+            case MAP -> prerequisites.add(call.is(arg, "droppable") ? "droppable" : "file");
+            case MTE -> {
+                // MTE itself is usual. Only turning it on after mmap is a prerequisite.
+                if (call.type() == CallType.MPROTECT) {
+                    prerequisites.add("late-mte");
+                }
+            }
+            case PROT, FILE, IO -> prerequisites.add(arg.text() + "=" + arg.text(call.get(arg)));
+            case UNCHECKED,
+                    HANDLER,
+                    TRACKING,
+                    POOL,
+                    WIDE,
+                    LOW,
+                    TAGGED,
+                    ORIGIN,
+                    DEVICE,
+                    GROWSDOWN,
+                    HUGETLB,
+                    DONTUNMAP,
+                    WP,
+                    ZSWAP,
+                    LIMIT,
+                    IO_ERRORS,
+                    FAIL_NTH,
+                    RACE,
+                    KILL -> prerequisites.add(arg.text());
+            default -> {}
+        }
     }
 
     /** Whether another signature has the same title, and at least these prerequisites. */

@@ -47,8 +47,8 @@ public final class GuestStatePhrases {
             return describe(guest.slots().get(slot.index()));
         }
         if (id instanceof Offset offset) {
-            // An offset is a place in the specification's only file. That file has frame n at offset n, and then the swap
-            // slots. A placeholder stands in for frame 0 if the guest has no frame.
+            // An offset is a place in the specification's only file. That file has frame n at offset n, and then the
+            // swap slots. A placeholder stands in for frame 0 if the guest has no frame.
             int frames = Math.max(1, guest.frames().size());
             return offset.index() < frames
                     ? describe(guest.frames().get(offset.index()))

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.ProgramSlice;
-import dev.pagetwin.checker.linux.report.SearchReport;
+import dev.pagetwin.checker.linux.report.ChangeText;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.run.FailureReporter;
 import dev.pagetwin.checker.linux.series.patch.Bisection;
@@ -34,7 +34,7 @@ record ChangeBlame(KernelPair pair) {
         session.attribution()
                 .register(
                         FailureReporter.baseFileName(change.counterexample()),
-                        SearchReport.headline(change),
+                        ChangeText.headline(change),
                         new Attribution.CulpritQuery(
                                 session, Symptom.ofChange(change), bisection, ChangeBlame::withCulprit));
         return () -> bisection.culprit().text();

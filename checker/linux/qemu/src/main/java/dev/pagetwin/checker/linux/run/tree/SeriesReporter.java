@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.run.tree;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.linux.report.CoverageNotes;
 import dev.pagetwin.checker.linux.report.KernelReport;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
@@ -31,12 +32,12 @@ record SeriesReporter(Session session) {
                 new ChangedOrdering(OrderingChange.findIn(session.series().changes()));
         if (!ordering.changes().isEmpty()) {
             results.add(VerdictTable.judge(ordering));
-            summary.reportChangedOrdering(ordering);
+            CoverageNotes.reportChangedOrdering(summary, ordering);
         }
         writeLcov(coverage);
         RunContext context = session.context();
         List<TestResult> withCoverage =
-                summary.addCoverage(results, coverage, session.request().coverageGate(), context.stop());
+                CoverageNotes.addCoverage(summary, results, coverage, session.request().coverageGate(), context.stop());
         KernelReport decided = summary.report(withCoverage, context, passMessage);
         // Prints the verdict, and then finds the patch that causes each failure.
         return session.attribution().bisectAndExplain(decided);

@@ -8,7 +8,7 @@ import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
-import dev.pagetwin.checker.linux.oracle.finding.Timing;
+import dev.pagetwin.checker.linux.oracle.finding.RetimedReplay;
 import dev.pagetwin.checker.linux.series.patch.Bisection.Mark;
 import dev.pagetwin.checker.linux.triage.compare.Change;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence;
@@ -32,7 +32,7 @@ interface Symptom {
     static Symptom ofFailure(Finding finding) {
         return kernel -> {
             // The program may also meet an unrelated bug of the base.
-            Timing.Replay replay = Timing.replay(kernel, finding);
+            RetimedReplay replay = RetimedReplay.of(kernel, finding);
             return badIf(Regression.shownBy(replay.exact(), finding.failure())
                     || replay.failures().stream()
                             .anyMatch(found -> found.failure().sameAs(finding.failure())));

@@ -11,7 +11,7 @@ import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
-import dev.pagetwin.checker.linux.oracle.finding.Timing;
+import dev.pagetwin.checker.linux.oracle.finding.RetimedReplay;
 import dev.pagetwin.checker.linux.search.translate.StepReplay;
 import dev.pagetwin.checker.linux.search.translate.Translator;
 import dev.pagetwin.checker.linux.search.translate.Untranslatable;
@@ -77,7 +77,7 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
 
     private Result replayCalls(KernelCex cex, Code wanted) {
         Finding recorded = cex.finding();
-        Timing.Replay replay = Timing.replay(runner, recorded, wanted);
+        RetimedReplay replay = RetimedReplay.of(runner, recorded, wanted);
         List<Finding> failures = new ArrayList<>(replay.failures());
         Finding regression = regression(recorded, replay.exact());
         if (regression != null) {

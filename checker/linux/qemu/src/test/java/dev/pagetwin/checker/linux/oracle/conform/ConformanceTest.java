@@ -68,47 +68,47 @@ class ConformanceTest {
 
     @Test
     void reclaimMayTakeAPageOrLeaveIt() {
-        assertThat(afterStore("madvise.pageout", SWAPPED).mismatches).isEmpty();
-        assertThat(afterStore("madvise.pageout", WRITABLE).mismatches).isEmpty();
+        assertThat(afterStore("madvise.pageout", SWAPPED).results().mismatches).isEmpty();
+        assertThat(afterStore("madvise.pageout", WRITABLE).results().mismatches).isEmpty();
     }
 
     @Test
     void aReachableStateMustComeFromTheRightCall() {
-        assertThat(afterStore("load", SWAPPED).mismatches).hasSize(1);
-        assertThat(afterStore("madvise.pageout; swapoff", SWAPPED, CLEAN).mismatches)
+        assertThat(afterStore("load", SWAPPED).results().mismatches).hasSize(1);
+        assertThat(afterStore("madvise.pageout; swapoff", SWAPPED, CLEAN).results().mismatches)
                 .containsOnlyKeys("swapoff on swap-entry no-folio: +writable -read-only");
     }
 
     @Test
     void aCallThatMustChangeThePageMayNotLeaveIt() {
-        assertThat(afterStore("mprotect prot=ro", WRITABLE).mismatches)
+        assertThat(afterStore("mprotect prot=ro", WRITABLE).results().mismatches)
                 .containsOnlyKeys("mprotect on writable anon: +writable -read-only");
     }
 
     @Test
     void theModelHasOnlyTheOperationsOfTheRelease() {
         String calls = "madvise.pageout; load";
-        assertThat(afterStore(calls, SWAPPED, CLEAN).mismatches).isEmpty();
-        assertThat(afterStore(LinuxRelease.LINUX_6_1, calls, SWAPPED, CLEAN).mismatches)
+        assertThat(afterStore(calls, SWAPPED, CLEAN).results().mismatches).isEmpty();
+        assertThat(afterStore(LinuxRelease.LINUX_6_1, calls, SWAPPED, CLEAN).results().mismatches)
                 .containsOnlyKeys("load on swap-entry no-folio: +writable -read-only");
     }
 
     @Test
     void aDifferenceFailsUnlessALimitListsIt() {
         Conformance search = afterStore("madvise.pageout", SWAPPED.with(Flag.SAVED_TAGS, false));
-        ConformanceReport report = new ConformanceReport(search, Map.of());
+        ConformanceReport report = new ConformanceReport(search.results(), Map.of());
         assertThat(verdictOf(report)).isEqualTo(Verdict.FAIL);
         assertThat(report.lines(Colours.PLAIN))
                 .contains("difference: " + NO_SAVED_TAGS + " (1 call)", "  model      " + SWAPPED);
         assertThat(report.states())
                 .contains(
                         "Linux  swap-entry no-folio exclusive swap-count=1", "model  " + SWAPPED, "both   " + WRITABLE);
-        assertThat(verdictOf(new ConformanceReport(search, listed(null)))).isEqualTo(Verdict.PASS);
+        assertThat(verdictOf(new ConformanceReport(search.results(), listed(null)))).isEqualTo(Verdict.PASS);
     }
 
     @Test
     void theSearchGoesOnAfterADifferenceInADirtyBit() {
-        assertThat(afterStore("load; mprotect prot=ro", CLEAN, CLEAN).mismatches)
+        assertThat(afterStore("load; mprotect prot=ro", CLEAN, CLEAN).results().mismatches)
                 .containsOnlyKeys(
                         "load on writable anon: -dirty-pte", "mprotect on writable anon: +writable -read-only");
     }
@@ -125,7 +125,7 @@ class ConformanceTest {
         };
         Conformance conformance = new Conformance(neverFolds, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);
         conformance.search(start);
-        assertThat(conformance.mismatches).containsOnlyKeys("store on no-pte no-folio: -PTE_CONT");
+        assertThat(conformance.results().mismatches).containsOnlyKeys("store on no-pte no-folio: -PTE_CONT");
     }
 
     @Test
@@ -135,7 +135,7 @@ class ConformanceTest {
         };
         Conformance conformance = new Conformance(failing, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);
         conformance.search(KernelWorkload.standard().get(0));
-        assertThat(new ConformanceReport(conformance, Map.of()).lines(Colours.PLAIN))
+        assertThat(new ConformanceReport(conformance.results(), Map.of()).lines(Colours.PLAIN))
                 .contains("difference: Linux fails: lost tags (1 call)", "cut short: zram at mmap")
                 .noneMatch(line -> line.contains("mte=yes"));
     }
@@ -163,14 +163,14 @@ class ConformanceTest {
                 .forEach(conformance::search);
 
         assertThat(followed).extracting(Call::len).containsOnly(2, 3, 4, 5);
-        assertThat(new ConformanceReport(conformance, Map.of()).lines(Colours.PLAIN))
+        assertThat(new ConformanceReport(conformance.results(), Map.of()).lines(Colours.PLAIN))
                 .contains("cut short: test at compact")
                 .anyMatch(line -> line.matches(" *test +4 of 5 .*"));
     }
 
     @Test
     void aLimitThatIsNotSeenFails() {
-        ConformanceReport report = new ConformanceReport(afterStore("madvise.pageout", SWAPPED), listed(null));
+        ConformanceReport report = new ConformanceReport(afterStore("madvise.pageout", SWAPPED).results(), listed(null));
         assertThat(verdictOf(report)).isEqualTo(Verdict.FAIL);
         assertThat(report.lines(Colours.PLAIN)).contains("  " + NO_SAVED_TAGS + " (stale: not seen)");
     }
@@ -178,7 +178,7 @@ class ConformanceTest {
     @Test
     void aListedDifferenceFailsIfTheModelHasNotMetItsLimit() {
         Conformance search = afterStore("madvise.pageout", SWAPPED.with(Flag.SAVED_TAGS, false));
-        assertThat(new ConformanceReport(search, listed(PlanLimit.SHORT_RECLAIM)).unlisted())
+        assertThat(new ConformanceReport(search.results(), listed(PlanLimit.SHORT_RECLAIM)).unlisted())
                 .containsExactly(NO_SAVED_TAGS);
     }
 
@@ -225,7 +225,7 @@ class ConformanceTest {
     }
 
     private static Map<Sighting, String> sightings(String calls, AbstractPage... shown) {
-        return afterStore(calls, shown).arrows("6.12").programs();
+        return afterStore(calls, shown).results().arrows("6.12").programs();
     }
 
     @Test

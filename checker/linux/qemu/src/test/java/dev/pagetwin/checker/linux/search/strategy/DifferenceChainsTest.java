@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.search.strategy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.linux.report.SearchReport;
+import dev.pagetwin.checker.linux.report.ChangeText;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.Scheduler.Share;
 import dev.pagetwin.checker.linux.search.SearchBudget;
@@ -133,7 +133,7 @@ class DifferenceChainsTest {
         FakeSearch search = differing(MARKS_DIRTY + "; lost-data on madvise.cold, pin, read", "");
         Change change = search.comparison().changes().get(0);
         follow(search, 3_000);
-        assertThat(SearchReport.details(change, search.corpus.transitions()))
+        assertThat(ChangeText.details(change, search.corpus.transitions()))
                 .last()
                 .asString()
                 .startsWith("  followed by ");
@@ -151,12 +151,12 @@ class DifferenceChainsTest {
     void aHarmlessChangeSaysHowFarItWasFollowed() {
         FakeSearch search = differing(MARKS_DIRTY, "");
         Change change = search.comparison().changes().get(0);
-        assertThat(SearchReport.details(change, search.corpus.transitions()))
+        assertThat(ChangeText.details(change, search.corpus.transitions()))
                 .endsWith("  not followed by further calls");
 
         follow(search, 3_000);
         assertThat(search.bugs()).isEmpty();
-        assertThat(SearchReport.details(change, search.corpus.transitions()))
+        assertThat(ChangeText.details(change, search.corpus.transitions()))
                 .last()
                 .asString()
                 .matches("  followed without harm by \\d+ chains of up to [2-8] more calls and a read-back");

@@ -1,0 +1,151 @@
+package dev.pagetwin.checker.linux.oracle.conform;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.litmus.plan.PlanLimit;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.model.script.page.AbstractPage;
+import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Makes one call on Linux and on the model, and compares their pages, for a {@link Conformance} search:
+ *
+ * <ol>
+ *   <li>The model makes the call, and returns every state in which it may end. There are several, since the model
+ *       leaves policy open, such as which pages reclaim takes.
+ *   <li>Linux makes the same call.
+ *   <li>The model's end states whose pages agree with Linux's become the next {@link AgreedState}. So the model must
+ *       explain the whole sequence of calls, and not only each change by itself.
+ *   <li>If no end state agrees, that is a {@link Mismatch}.
+ * </ol>
+ */
+final class CallComparer {
+    /** Makes calls on the real kernel, and returns the states of its pages. */
+    private final PageSource linux;
+
+    private final Progress progress;
+
+    private final ConformanceResults results;
+
+    /** The number of calls that were compared so far. */
+    private int comparedCalls;
+
+    CallComparer(PageSource linux, Progress progress, ConformanceResults results) {
+        this.linux = linux;
+        this.progress = progress;
+        this.results = results;
+    }
+
+    int comparedCalls() {
+        return comparedCalls;
+    }
+
+    /**
+     * Makes a call on both sides, and returns the state after it. Returns null if the call is not defined in this
+     * state, if the model lacks it, or if the two sides differ in more than minor flags.
+     */
+    @Nullable
+    AgreedState compare(WorkloadModel model, AgreedState before, Call call) {
+        Memory memory = new Step(call).predict(before.memory());
+        if (memory == null) {
+            // The behaviour of the call is undefined in this state.
+            return null;
+        }
+        WorkloadModel.Ends ends = model.after(before.modelStates(), call);
+        boolean modelLacksCall = ends.arrows().isEmpty() && !ends.lacking().isEmpty();
+        if (modelLacksCall) {
+            results.missingFeatures.addAll(ends.lacking());
+            return null;
+        }
+        KernelWorkload workload = model.workload();
+        Program program = new Program(workload.start().setup(), before.calls()).then(List.of(call));
+        List<AbstractPage> linuxPages = runOnLinux(workload, program, before.ignoredFlags());
+        if (linuxPages == null) {
+            return null;
+        }
+        results.inLinux.add(before.pages(), call, linuxPages);
+
+        Map<List<AbstractPage>, Set<WorkloadModel.State>> modelEnds =
+                endStatesByPages(model, ends, before.ignoredFlags());
+        modelEnds.keySet().forEach(modelPages -> results.inModel.add(before.pages(), call, modelPages));
+        Set<WorkloadModel.State> agreeing = modelEnds.get(linuxPages);
+        Set<PlanLimit> limitsMet = ends.limits();
+        limitsMet.addAll(before.limitsMet());
+        if (agreeing != null) {
+            if (differsBeyondDirtyBits(linuxPages, before.pages())) {
+                // Linux has provably taken the transitions that the model takes on the way to every agreeing state.
+                ends.surelyTaken(agreeing).forEach(sighting -> results.addSighting(sighting, program));
+            }
+            return new AgreedState(program.calls(), memory, linuxPages, agreeing, before.ignoredFlags(), limitsMet);
+        }
+
+        Set<List<AbstractPage>> candidates = new LinkedHashSet<>(modelEnds.keySet());
+        Mismatch mismatch =
+                Mismatch.closest(program, workload.addresses(), before.pages(), linuxPages, candidates, limitsMet);
+        results.addMismatch(mismatch);
+        // Compare again without the minor flags that differ. If the sides then agree, go on, and keep ignoring these
+        // flags. Otherwise the sequence ends here.
+        Set<Flag> ignoredFlags = new HashSet<>(before.ignoredFlags());
+        Mismatch.MINOR.stream().filter(mismatch::concerns).forEach(ignoredFlags::add);
+        List<AbstractPage> masked = withoutFlags(ignoredFlags, linuxPages);
+        Set<WorkloadModel.State> nearlyAgreeing =
+                endStatesByPages(model, ends, ignoredFlags).get(masked);
+        return nearlyAgreeing == null
+                ? null
+                : new AgreedState(program.calls(), memory, masked, nearlyAgreeing, ignoredFlags, limitsMet);
+    }
+
+    /** Returns Linux's pages after a program. If Linux fails a check, records that as a mismatch, and returns null. */
+    private @Nullable List<AbstractPage> runOnLinux(KernelWorkload workload, Program program, Set<Flag> ignoredFlags) {
+        comparedCalls++;
+        progress.at(workload.name() + ", " + Phrases.count(comparedCalls, "call"), /* steps= */ 0, /* max= */ 0);
+        try {
+            return withoutFlags(ignoredFlags, linux.after(workload, program.calls()));
+        } catch (PageSource.KernelFailure failure) {
+            results.addMismatch(Mismatch.ofFailure(program, String.valueOf(failure.getMessage())));
+            return null;
+        }
+    }
+
+    private static boolean differsBeyondDirtyBits(List<AbstractPage> first, List<AbstractPage> second) {
+        return !withoutFlags(AgreedState.DIRTY_BITS, first).equals(withoutFlags(AgreedState.DIRTY_BITS, second));
+    }
+
+    /**
+     * Groups the model's states in which a call may end. The key is the pages that a state shows, without the ignored
+     * flags.
+     */
+    private static Map<List<AbstractPage>, Set<WorkloadModel.State>> endStatesByPages(
+            WorkloadModel model, WorkloadModel.Ends ends, Set<Flag> ignored) {
+        Map<List<AbstractPage>, Set<WorkloadModel.State>> byPages = new LinkedHashMap<>();
+        for (WorkloadModel.State state : ends.arrows().keySet()) {
+            byPages.computeIfAbsent(withoutFlags(ignored, model.pages(state)), unused -> new LinkedHashSet<>())
+                    .add(state);
+        }
+        return byPages;
+    }
+
+    /**
+     * Returns pages without some flags, for comparing them. Also clears {@code PG_dirty} of an anonymous folio outside
+     * the swap cache: reclaim writes such a folio in any case, so the flag makes no difference.
+     */
+    private static List<AbstractPage> withoutFlags(Set<Flag> flags, List<AbstractPage> pages) {
+        List<AbstractPage> masked = new ArrayList<>();
+        for (AbstractPage page : pages) {
+            boolean alwaysWritten = page.folio() == AbstractPage.Backing.ANON && !page.has(Flag.SWAP_CACHE);
+            masked.add((alwaysWritten ? page.with(Flag.DIRTY_FOLIO, false) : page).without(flags));
+        }
+        return masked;
+    }
+}

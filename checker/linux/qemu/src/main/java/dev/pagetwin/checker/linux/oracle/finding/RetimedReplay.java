@@ -1,0 +1,85 @@
+package dev.pagetwin.checker.linux.oracle.finding;
+
+import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The result of replaying a {@link Finding} that was recorded on another build of the kernel. If the recorded failure
+ * does not show at once, the replay tries the other timings that {@link Timing} offers.
+ *
+ * @param exact the outcome of the programs as they are
+ * @param failures the distinct failures that were seen. The recorded failure is first, if it was seen
+ * @param variants how many other timings were tried
+ */
+public record RetimedReplay(Outcome exact, List<Finding> failures, int variants) {
+    /**
+     * Replays a finding. Runs its programs with every check, including the leak
+     * check, and then tries other timings until one shows the recorded failure. Any other failure on the way is
+     * returned too.
+     */
+    public static RetimedReplay of(Runner runner, Finding finding) {
+        return of(runner, finding, Code.NONE);
+    }
+
+    /**
+     * Replays a finding, like {@link #of(Runner, Finding)}.
+     *
+     * @param wanted the kernel code of interest. If the last program runs none of this code, no other timings are
+     *     tried. An empty set means no such restriction
+     */
+    public static RetimedReplay of(Runner runner, Finding finding, Code wanted) {
+        List<Finding> found = new ArrayList<>();
+        // The programs that run before the failing one may have failures of their own.
+        for (int i = 0; i < finding.earlier().size(); i++) {
+            Finding part = finding.through(i);
+            collectNewFailures(part, runner.run(part.earlier(), part.program(), /* profile= */ false), found);
+        }
+        Outcome exact = runner.check(finding.earlier(), finding.program(), Runner.LEAK_READINGS);
+        // code().within(wanted) is the wanted code that the last program has run.
+        boolean reachesCode =
+                wanted.isEmpty() || !exact.trace().code().within(wanted).isEmpty();
+        boolean reproduces = collectNewFailures(finding, exact, found);
+        boolean isWorthRetiming = !reproduces && !exact.crashed() && reachesCode;
+        long variantsTried = isWorthRetiming ? tryOtherTimings(runner, finding, found) : 0;
+        // The recorded failure comes first, since false sorts before true.
+        found.sort(Comparator.comparing(other -> !other.failure().sameAs(finding.failure())));
+        return new RetimedReplay(exact, found, (int) variantsTried);
+    }
+
+    /** Runs variants until one shows the recorded failure. Adds to {@code found}, and returns how many have run. */
+    private static long tryOtherTimings(Runner runner, Finding finding, List<Finding> found) {
+        long misses = Timing.variants(runner, finding, Timing.BUDGET)
+                .takeWhile(variant -> !collectNewFailures(variant, variant.runOn(runner, Runner.LEAK_READINGS), found))
+                .count();
+        // takeWhile() has not counted the variant that has shown the failure.
+        return contains(found, finding.failure()) ? misses + 1 : misses;
+    }
+
+    /**
+     * Adds an outcome's failures to {@code found}, unless {@code found} has the same failure already. Returns whether
+     * {@code found} now has the recorded failure of {@code replayed}, the finding whose programs have given this
+     * outcome.
+     */
+    private static boolean collectNewFailures(Finding replayed, Outcome outcome, List<Finding> found) {
+        // If an earlier program has crashed the kernel, the outcome belongs to that program. Only the programs before
+        // it are then "earlier".
+        int programsBefore = replayed.programs().lastIndexOf(outcome.program());
+        List<Program> earlier = replayed.earlier().subList(0, programsBefore);
+        for (Failure failure : outcome.failures()) {
+            if (!contains(found, failure)) {
+                found.add(new Finding(earlier, outcome.program(), failure));
+            }
+        }
+        return contains(found, replayed.failure());
+    }
+
+    private static boolean contains(List<Finding> findings, Failure failure) {
+        return findings.stream().anyMatch(finding -> finding.failure().sameAs(failure));
+    }
+}

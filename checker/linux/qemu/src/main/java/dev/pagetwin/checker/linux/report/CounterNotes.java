@@ -1,0 +1,64 @@
+package dev.pagetwin.checker.linux.report;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.guest.calls.Promise;
+import dev.pagetwin.checker.linux.search.CounterGroup;
+import dev.pagetwin.checker.linux.search.Statistics;
+import dev.pagetwin.spec.monitor.HardwareRules;
+import java.util.List;
+
+/**
+ * Words the notes that follow from the counters of a run, when {@link KernelSummary} makes its report. The
+ * <em>executor</em> is the test program in the guest.
+ */
+public final class CounterNotes {
+    private CounterNotes() {}
+
+    /** @param lateErrors the executor's errors that it did not already have in the first boot */
+    static void addTo(KernelSummary summary, Statistics counters, List<String> lateErrors) {
+        describeReviews(summary, counters);
+        describeDetours(summary, counters);
+        describeErrors(summary, lateErrors);
+        MonitorNotes.addTo(summary, counters);
+        describePromises(summary, counters);
+    }
+
+    private static void describeReviews(KernelSummary summary, Statistics counters) {
+        for (String rule : counters.group(CounterGroup.REVIEW).keySet()) {
+            summary.line(Topic.REVIEW, HardwareRules.reviewNote(rule));
+            summary.caveat(rule + " needs review");
+        }
+    }
+
+    /** Notes the calls for which the executor did not simply make one system call. */
+    private static void describeDetours(KernelSummary summary, Statistics counters) {
+        counters.group(CounterGroup.DETOUR)
+                .forEach((note, calls) -> summary.detail(Topic.GUEST, "in " + Phrases.count(calls, "call") + ", " + note));
+    }
+
+    private static void describeErrors(KernelSummary summary, List<String> errors) {
+        errors.forEach(error -> summary.line(Topic.GUEST, error + ", between programs"));
+        if (!errors.isEmpty()) {
+            summary.caveat("the executor had " + Phrases.count(errors.size(), "error") + " between programs");
+        }
+    }
+
+    /**
+     * Notes how far each promise was checked. A promise is a rule of the kernel's documented ABI for MTE (Arm's memory
+     * tagging). Adds nothing if the run has checked no promise.
+     */
+    private static void describePromises(KernelSummary summary, Statistics counters) {
+        if (counters.sum(CounterGroup.PROMISE) + counters.sum(CounterGroup.BROKEN_PROMISE) > 0) {
+            Promise.ALL.forEach(promise -> summary.detail(Topic.PROMISES, promise.name() + ": " + statusOf(promise, counters)));
+        }
+    }
+
+    /** Says whether a promise has failed, was not checked, or in how many calls it held. */
+    public static String statusOf(Promise promise, Statistics counts) {
+        if (counts.get(CounterGroup.BROKEN_PROMISE, promise.name()) > 0) {
+            return "failed";
+        }
+        long passed = counts.get(CounterGroup.PROMISE, promise.name());
+        return passed == 0 ? "not checked" : Phrases.count(passed, "call") + " passed";
+    }
+}

@@ -1,0 +1,85 @@
+package dev.pagetwin.checker.linux.report;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.report.KernelReport.Note;
+import dev.pagetwin.checker.linux.report.KernelReport.Relevance;
+import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.linux.series.coverage.CoverageAdvice;
+import dev.pagetwin.checker.linux.series.coverage.CoverageGate;
+import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
+import dev.pagetwin.checker.linux.verdict.ExtentEvidence.LineCoverage;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.ChangedOrdering;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Words the notes of a {@link KernelSummary} on which changed lines of a patch have run. A <em>gap</em> is a group of
+ * changed lines that never ran, with an explanation.
+ */
+public final class CoverageNotes {
+    private CoverageNotes() {}
+
+    /**
+     * Adds the notes on which changed lines have run. Returns {@code results} plus one further result, which says
+     * whether enough changed lines have run. That result is not added if the run ended at boot or was interrupted.
+     *
+     * @param gate the coverage that {@code --fail-under} demands
+     */
+    public static List<TestResult> addCoverage(KernelSummary summary, List<TestResult> results, CoverageReport measured, CoverageGate gate, Stop stop) {
+        if (summary.hasEndedAtBoot()) {
+            summary.setCoverage(withoutGaps(measured));
+            summary.line(Topic.COVERAGE, "unknown, since the run ended at boot");
+            return results;
+        }
+        // An interrupted run has not got to all code, so it cannot say what never runs.
+        boolean interrupted = stop.shouldStop();
+        CoverageReport report = interrupted ? withoutGaps(measured) : measured;
+        TestResult coverageResult = VerdictTable.judge(new LineCoverage(gate, report));
+        summary.line(Topic.COVERAGE, report.summary() + (interrupted ? "; the run was interrupted" : ""));
+        summary.setCoverage(report);
+        boolean passes =
+                coverageResult.verdict() == Verdict.PASS && results.stream().noneMatch(TestResult::isNewFailure);
+        describeUntestedLines(summary, report, passes, interrupted);
+        return interrupted
+                ? results
+                : Stream.concat(results.stream(), Stream.of(coverageResult)).toList();
+    }
+
+    private static CoverageReport withoutGaps(CoverageReport measured) {
+        return new CoverageReport(measured.hunks(), /* gaps= */ List.of(), measured.knobs());
+    }
+
+    /**
+     * Notes the changed lines that did not run, or that do not count towards the coverage.
+     *
+     * <p>The terminal shows the gaps only if the run passes. If a test has failed, the search has ended early, so the
+     * gaps mean nothing. If the coverage is too low, the failing result of the coverage check already lists the gaps.
+     */
+    private static void describeUntestedLines(KernelSummary summary, CoverageReport report, boolean passes, boolean interrupted) {
+        boolean passesInFull = passes && !interrupted;
+        if (passesInFull && !report.gaps().isEmpty() && report.count(Status.RAN) == 0) {
+            summary.caveat("the patch is untested");
+        }
+        Relevance relevanceOfGaps = passes ? Relevance.THIS_RUN : Relevance.DETAIL;
+        report.gaps().forEach(gap -> summary.addNote(new Note(Topic.UNTESTED, gap.text(), relevanceOfGaps)));
+        report.places(Status.NOT_BUILT).forEach(place -> summary.line(Topic.UNTESTED, "not built, " + place));
+        if (passesInFull) {
+            CoverageAdvice.advice(report).forEach(advice -> summary.line(Topic.UNTESTED, advice));
+        }
+        // Two kinds of lines do not count. A FOLDED line has no instruction of its own, although its condition ran. An
+        // EXEMPT line cannot run in this guest, whatever the program.
+        report.places(Status.FOLDED).forEach(place -> summary.line(Topic.UNCOUNTED, place));
+        report.places(Status.EXEMPT).forEach(place -> summary.line(Topic.UNCOUNTED, place));
+    }
+
+    /** Says that the series changes memory barriers, which a guest under QEMU cannot test. */
+    public static void reportChangedOrdering(KernelSummary summary, ChangedOrdering ordering) {
+        summary.caveat(ordering.message());
+        ordering.changes()
+                .forEach(change ->
+                        summary.line(Topic.UNTESTED, "the ordering of " + change.primitive() + " in " + change.path()));
+    }
+}

@@ -1,0 +1,79 @@
+package dev.pagetwin.checker.linux.report;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.vm.Layout;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.search.replay.Replayer;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.UnmetNeeds;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Words the notes of a {@link KernelSummary} on the kernel under test, and on what cannot be tested with it. */
+public final class GuestLimitNotes {
+    /** The only page size with which arm64 selects {@code ARCH_WANTS_THP_SWAP}. */
+    private static final int THP_SWAP_PAGE_SIZE = 4096;
+
+    private GuestLimitNotes() {}
+
+    /** Names the kernel, and the limits of its page size. */
+    public static void nameKernel(KernelSummary summary, Capabilities kernel) {
+        summary.line(Topic.KERNEL, "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
+        if (kernel.pageSize() > THP_SWAP_PAGE_SIZE) {
+            summary.background(
+                    Topic.SKIPPED,
+                    "swap-out and swap-in of whole large folios: with " + kernel.pageSize() / 1024
+                            + " KB pages reclaim splits them, unless a patch enables CONFIG_THP_SWAP");
+        }
+    }
+
+    /** Adds a skipped result for each feature that this kernel lacks, and a note for each reason. */
+    public static void reportMissingFeatures(KernelSummary summary, Capabilities kernel) {
+        List<UnmetNeeds> skips = new ArrayList<>();
+        // The kernel saves the MTE tags of a swapped-out page in a kmalloc object. A leak of these objects shows only
+        // if the kernel counts slab objects.
+        if (!kernel.countsSlabs()) {
+            skips.add(new UnmetNeeds("leaks of saved tags", List.of(Replayer.NO_SLABS)));
+        }
+        kernel.missing()
+                .forEach((feature, reason) -> skips.add(new UnmetNeeds(feature.text(), List.of(reason.text()))));
+        skips.forEach(summary::add);
+        Map<String, List<String>> byReason = new LinkedHashMap<>();
+        skips.forEach(skip -> byReason.computeIfAbsent(skip.message(), unused -> new ArrayList<>())
+                .add(skip.test()));
+        byReason.forEach((reason, names) -> summary.background(Topic.SKIPPED, String.join(", ", names) + ": " + reason));
+    }
+
+    /** Notes which checks of the TLB rules and of the page invariants cannot be made on this guest. */
+    public static void reportMissingChecks(KernelSummary summary, VmConfig vm) {
+        if (!vm.monitored()) {
+            summary.line(Topic.SKIPPED, "the TLB rules and the invariants, because of " + VmConfig.NO_MONITORS);
+        } else if (vm.layout().equals(Layout.NONE)) {
+            // The layout has the addresses and field offsets by which kernel structures are read. It is known only for
+            // a kernel that pagetwin has built from a source tree.
+            summary.detail(Topic.SKIPPED, "the invariants of pages and swap slots: they need --tree");
+        } else {
+            reportUnreadableParts(summary, vm.layout());
+        }
+    }
+
+    /** A part of the kernel's state cannot be read if the layout lacks a symbol or field that the part needs. */
+    private static void reportUnreadableParts(KernelSummary summary, Layout layout) {
+        List<Layout.Part> unreadable = Stream.of(Layout.Part.values())
+                .filter(part -> !layout.missing(part).isEmpty())
+                .toList();
+        if (unreadable.isEmpty()) {
+            return;
+        }
+        String parts = unreadable.stream()
+                .map(Output::lower)
+                .collect(Collectors.joining(" and "))
+                .replace('_', ' ');
+        String firstMissingName = layout.missing(unreadable.get(0)).get(0);
+        summary.line(Topic.SKIPPED, "the invariants of " + parts + ": found no " + firstMissingName + " in this kernel");
+    }
+}

@@ -1,0 +1,43 @@
+package dev.pagetwin.checker.linux.report;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.report.KernelReport.Note;
+import dev.pagetwin.checker.linux.report.KernelReport.Relevance;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/** Selects the notes of a {@link KernelReport} that the terminal shows. The selection depends on the verdict. */
+final class TerminalNotes {
+    /** The rows that say what a run has not tested. */
+    private static final Set<Topic> UNTESTED_TOPICS =
+            Set.of(Topic.UNTESTED, Topic.SKIPPED, Topic.UNCOUNTED, Topic.LAYOUT, Topic.LEFT_OUT);
+
+    private TerminalNotes() {}
+
+    /** After a patch has passed, drops the notes that would be the same for any patch. */
+    static List<Note> afterPatchPassed(List<Note> notes) {
+        return notes.stream()
+                .filter(note -> note.relevance() == Relevance.THIS_RUN)
+                .toList();
+    }
+
+    /**
+     * After a failure, drops the notes on what was and was not tested. They tell what a PASS is worth, and here would
+     * only push the bug off the screen. One new note says how many notes on untested things the complete report has.
+     */
+    static List<Note> afterNewFailure(List<Note> notes) {
+        List<Note> shown = new ArrayList<>(notes);
+        shown.removeIf(note -> note.topic() == Topic.TESTED || UNTESTED_TOPICS.contains(note.topic()));
+        long untestedNotes = notes.stream()
+                .filter(note -> UNTESTED_TOPICS.contains(note.topic()))
+                .map(Note::text)
+                .distinct()
+                .count();
+        if (untestedNotes > 0) {
+            String text = Phrases.count(untestedNotes, "note") + " on what was skipped, in the complete report";
+            shown.add(new Note(Topic.LEFT_OUT, text, Relevance.THIS_RUN));
+        }
+        return shown;
+    }
+}

@@ -1,0 +1,68 @@
+package dev.pagetwin.checker.linux.report;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.StringJoiner;
+
+/** Words what a step of a program has done to the VMAs, for the table of a {@link KernelCexPage}. */
+final class VmaChanges {
+    private VmaChanges() {}
+
+    /** Returns a remark for each process that a step has ended, or whose VMAs it has changed. */
+    static List<String> between(Memory before, Memory after) {
+        List<String> changed = new ArrayList<>();
+        for (int mm = 0; mm < Memory.PROCESSES; mm++) {
+            if (before.alive(mm) && !after.alive(mm)) {
+                changed.add(Arg.MM.text(mm) + " has ended");
+            } else if (!vmas(after, mm).equals(vmas(before, mm))) {
+                changed.add("VMAs of " + Arg.MM.text(mm) + ": " + String.join("; ", vmas(after, mm)));
+            }
+        }
+        return changed;
+    }
+
+    /**
+     * Describes the VMAs of a process, such as {@code 0-3 rw} and further attributes. The specification keeps the
+     * attributes for each page, so runs of equal pages are merged here.
+     */
+    private static List<String> vmas(Memory memory, int mm) {
+        if (!memory.alive(mm)) {
+            return List.of();
+        }
+        List<String> vmas = new ArrayList<>();
+        int first = 0;
+        for (int end = 1; end <= memory.pages(); end++) {
+            Vma vma = memory.vma(mm, first);
+            // The page at "end" continues the VMA if it has the same attributes, and the next offset in the file.
+            Vma continued = new Vma(vma.backing(), vma.advanced(end - first).offset(), vma.flags());
+            if (end == memory.pages() || !memory.vma(mm, end).equals(continued)) {
+                if (vma.mapped()) {
+                    int last = end - 1;
+                    String range = last > first ? first + "-" + last : String.valueOf(first);
+                    vmas.add(range + " " + attributes(vma));
+                }
+                first = end;
+            }
+        }
+        return vmas.isEmpty() ? List.of("none") : vmas;
+    }
+
+    private static String attributes(Vma vma) {
+        StringJoiner text = new StringJoiner(" ");
+        text.add((vma.has(Vma.Flag.READ) ? "r" : "-") + (vma.has(Vma.Flag.WRITE) ? "w" : "-"));
+        text.add(Output.lower(vma.backing()));
+        if (vma.fileBacked()) {
+            text.add("off=" + vma.offset());
+        }
+        for (Vma.Flag flag : Vma.Flag.values()) {
+            if (vma.has(flag) && flag != Vma.Flag.READ && flag != Vma.Flag.WRITE) {
+                text.add(Output.lower(flag));
+            }
+        }
+        return text.toString();
+    }
+}
