@@ -93,10 +93,10 @@ final class ConformCommand extends Command {
         Path file = recording;
         if (file != null && result.verdict() == Verdict.PASS) {
             Output.write(
-                    file, report.results().arrows(prepared.image().release()).text());
+                    file, report.results().arrowsSeenOnLinux(prepared.image().release()).text());
         }
         if (verbose) {
-            print(report.states());
+            print(report.stateLines());
         }
         if (!root().quiet()) {
             print(report.lines(paint()));
@@ -109,7 +109,7 @@ final class ConformCommand extends Command {
     private List<KernelWorkload> workloads() {
         List<KernelWorkload> workloads = new ArrayList<>();
         for (KernelWorkload workload : KernelWorkload.standard()) {
-            if (isChosen(workload.name()) || (workload.recorded() && isChosen(RECORDED))) {
+            if (isChosen(workload.name()) || (workload.recordsArrows() && isChosen(RECORDED))) {
                 workloads.add(workload);
             }
         }

@@ -102,7 +102,7 @@ final class StateList {
                 space.program(space.observation(/* withCounters= */ false)).then(space.readBack());
         // The program pauses at its end. If it did not get that far, the state could not be built.
         Outcome outcome = runner.pauseAfter(null, program);
-        return outcome.paused()
+        return outcome.isPaused()
                 ? Behaviour.of(program, outcome.trace(), /* first= */ 1, Map.of())
                         .pages()
                 : List.of();

@@ -75,7 +75,7 @@ class StockKernelTest {
             assertThat(((VmConfig) runner.image()).refusedSettings(runner.vm()).values())
                     .containsExactly("ENOENT", "EINVAL");
             assertThat(runner.run(Program.parse("setup; tune knob=fault-around; mmap; store; madvise.pageout; load"))
-                            .judged())
+                            .judgedCalls())
                     .isEqualTo(5);
             assertThat(read(runner, "/sys/block/zram0/comp_algorithm")).contains("[zstd]");
             assertThat(read(runner, "/proc/sys/vm/mmap_min_addr")).isEqualTo("4096");
@@ -115,7 +115,7 @@ class StockKernelTest {
                             + " mmap va=1 mte=yes; stg va=1 tag=3; direct.read va=1 data=4; direct.write va=1;"
                             + " madvise.pageout va=1; zram.writeback; read va=1"));
             assertThat(outcome.failures()).isEmpty();
-            assertThat(outcome.judged()).isEqualTo(14);
+            assertThat(outcome.judgedCalls()).isEqualTo(14);
             assertThat(read(runner, "/sys/block/zram2/bd_stat")).matches("\\d+ +1 +[1-9]");
         }
     }

@@ -38,7 +38,7 @@ public final class BrokenPromises {
             if (symptoms.add(symptom)) {
                 failing.add(simplify(runner, outcome, symptom));
             }
-            int failingIndex = outcome.judged(); // all calls before it have passed
+            int failingIndex = outcome.judgedCalls(); // all calls before it have passed
             List<Call> laterCalls =
                     program.calls().subList(failingIndex + 1, program.calls().size());
             outcome = runner.run(new Program(program.setup(), laterCalls));
@@ -54,7 +54,7 @@ public final class BrokenPromises {
         /** Returns null unless the outcome's only failure is a broken promise. */
         static @Nullable Symptom of(Outcome outcome) {
             Failure failure = outcome.failure();
-            if (failure == null || failure.kind() != Failure.Kind.BROKEN_PROMISE || outcome.crashed()) {
+            if (failure == null || failure.kind() != Failure.Kind.BROKEN_PROMISE || outcome.hasCrashed()) {
                 return null;
             }
             Violation.Mismatch result = failure.mismatch();
@@ -68,7 +68,7 @@ public final class BrokenPromises {
 
     /** Returns the outcome of the simplest call that gets the same bits wrong. */
     private static Outcome simplify(Runner runner, Outcome outcome, Symptom symptom) {
-        Call failingCall = outcome.program().calls().get(outcome.judged());
+        Call failingCall = outcome.program().calls().get(outcome.judgedCalls());
         for (Call call : simplerCalls(failingCall)) {
             Program program = new Program(outcome.program().setup(), List.of(call));
             boolean isDefinedBySpecification = program.defined().equals(program);

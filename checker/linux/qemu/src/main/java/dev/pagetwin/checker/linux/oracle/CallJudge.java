@@ -171,7 +171,7 @@ final class CallJudge {
         PageTables before = passed.tables();
         if (before != null) {
             // For the statistics only: a read tests a different invariant for each state that the page's PTE was in.
-            before.count(step.first(), this::countCheck);
+            before.countInvariantsTestedBy(step.first(), this::countCheck);
         }
         // The raw page table entries of the process that has made the step's first call; null if they are not to be
         // checked, or were not reported.
@@ -240,7 +240,7 @@ final class CallJudge {
         }
         PageTables tables = passed.tables();
         // For a wrong read, the remark tells the state of the PTE before the read.
-        String remark = tables == null ? "" : tables.explain(step.first(), violation.mismatch());
+        String remark = tables == null ? "" : tables.remarkOnWrongRead(step.first(), violation.mismatch());
         // Each Violation.Kind has a Failure.Kind of the same name.
         Failure.Kind kind = Failure.Kind.valueOf(violation.mismatch().kind().name());
         String message = violation.getMessage() + remark;

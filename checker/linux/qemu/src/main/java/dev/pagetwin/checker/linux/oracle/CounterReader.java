@@ -32,8 +32,8 @@ final class CounterReader {
      */
     static CounterReading settleAndRead(Runner runner, Call neutralSetup) {
         runner.addCost(READING_COST);
-        Outcome afterSetup = runner.next(new Program(neutralSetup, List.of()), /* profile= */ false);
-        if (afterSetup.crashed()) {
+        Outcome afterSetup = runner.runNext(new Program(neutralSetup, List.of()), /* profile= */ false);
+        if (afterSetup.hasCrashed()) {
             return CounterReading.ofCrash(afterSetup.failure());
         }
         runner.errorsBetweenPrograms().addAll(afterSetup.trace().errors());

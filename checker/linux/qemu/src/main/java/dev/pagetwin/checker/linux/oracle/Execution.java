@@ -9,18 +9,18 @@ import java.util.List;
  * @param log what the kernel printed, apart from a crash
  * @param waitStatus as from wait(2); negative if the program has not ended
  * @param failures what the kernel did wrong: a crash, a broken rule or invariant, or leaks
- * @param unfinished the budget that the run has used up; empty if it has ended by itself
- * @param checked what was checked, for the report
- * @param forReview the broken rules that only ask for review
+ * @param exceededLimit the budget that the run has used up; empty if it has ended by itself
+ * @param descriptionOfChecks what was checked, for the report
+ * @param rulesForReview the broken rules that only ask for review
  */
 public record Execution(
         String output,
         String log,
         long waitStatus,
         List<Failure> failures,
-        String unfinished,
-        String checked,
-        List<String> forReview) {
+        String exceededLimit,
+        String descriptionOfChecks,
+        List<String> rulesForReview) {
 
     /** Whether the program has exited or was killed by a signal. */
     public boolean hasEnded() {

@@ -96,7 +96,7 @@ public record Failure(
         CRASH;
 
         /** Whether this check's failures name a kernel function, and have its stack. */
-        public boolean inKernel() {
+        public boolean hasKernelStack() {
             return this == MONITOR || this == CRASH;
         }
     }
@@ -213,7 +213,7 @@ public record Failure(
      *
      * @throws IllegalArgumentException if no kind of this source has such a title
      */
-    public static Failure titled(Source source, String title) {
+    public static Failure parseTitle(Source source, String title) {
         return FailureTitles.parse(source, title);
     }
 
@@ -242,13 +242,13 @@ public record Failure(
      * values may be data of another process. A failure that comes from a comparison with the base is harmless too: only
      * the unreleased patch has that failure.
      */
-    public boolean sensitive() {
+    public boolean mayBeSecurityBug() {
         boolean harmless = switch (kind) {
             case LOST_DATA, LOST_TAGS, WRONG_RESULT, BROKEN_PROMISE, CHANGE, REGRESSION -> true;
             // A page that is merely not reclaimed or not mlocked is harmless as well.
-            default -> PagingRules.isBroken(this);
+            default -> PagingRules.isPagingFailure(this);
         };
-        return crashed() || !harmless;
+        return includesCrash() || !harmless;
     }
 
     /**
@@ -257,15 +257,15 @@ public record Failure(
      * sometimes happens on released kernels too.
      */
     public boolean isRelativeToBase() {
-        return kind == Kind.REGRESSION || (PagingRules.isBroken(this) && !crashed());
+        return kind == Kind.REGRESSION || (PagingRules.isPagingFailure(this) && !includesCrash());
     }
 
     /**
      * Whether the kernel has crashed, in a wide sense: it has printed a report such as a warning, or broken a TLB rule.
      * Also true for a wrong value that was followed by a crash, since {@link #detail} then holds the report.
      */
-    public boolean crashed() {
-        return kind.source.inKernel() || !detail.isEmpty();
+    public boolean includesCrash() {
+        return kind.source.hasKernelStack() || !detail.isEmpty();
     }
 
     /** Returns a copy without a call number, for a crash that came while the leak check repeated the program. */
@@ -315,12 +315,12 @@ public record Failure(
     }
 
     /** Returns a copy with another call number.   */
-    public Failure at(int otherCall) {
+    public Failure withCall(int otherCall) {
         return new Failure(kind, subject, otherCall, message, detail, mismatch, amount, raceStacks, rule, counterFile);
     }
 
     /** Returns a copy whose detail is the report of a crash that came after this failure. */
-    Failure followedBy(Failure crash) {
+    Failure withLaterCrash(Failure crash) {
         return withDetail(crash.text() + "\n" + crash.detail);
     }
 

@@ -60,7 +60,7 @@ public final class FeatureProbe {
         runner.reset(DEFAULT_SETUP);
         Supplier<Probed> probeWithoutCharge = () -> runner.withoutAccounting(() -> probeAll(runner));
         Probed probed = runner.image().remembered(Probed.class, probeWithoutCharge);
-        runner.account(probed.cost(), probed.coverage());
+        runner.addCachedWork(probed.cost(), probed.coverage());
         return probed.features();
     }
 
@@ -94,8 +94,8 @@ public final class FeatureProbe {
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
-    public static boolean completes(Runner runner, Capabilities kernel, Feature feature) {
-        return runner.run(probeProgram(kernel, feature)).completed();
+    public static boolean probeCompletes(Runner runner, Capabilities kernel, Feature feature) {
+        return runner.run(probeProgram(kernel, feature)).isCompleted();
     }
 
     /**
@@ -141,7 +141,7 @@ public final class FeatureProbe {
     private static @Nullable Reason whyProbeFails(Program probe, String event, Runner runner) {
         runner.reset(probe.setup());
         String counterLineBefore = vmstatLine(runner, event);
-        Outcome outcome = runner.next(probe, /* profile= */ false);
+        Outcome outcome = runner.runNext(probe, /* profile= */ false);
         // Call 0 is the setup, which applies the settings.
         for (int number = 0; number <= probe.calls().size(); number++) {
             Trace.Completion completion = outcome.trace().completion(number);
@@ -153,19 +153,19 @@ public final class FeatureProbe {
             if (call.has(Arg.FAIL_NTH) && completion.seen().result() == Errno.result("ENOENT")) {
                 return Reason.unavailable("no /proc/PID/fail-nth, which needs CONFIG_FAULT_INJECTION");
             }
-            Reason refusal = refusal(call.type(), completion.seen());
+            Reason refusal = whyRefused(call.type(), completion.seen());
             if (refusal != null) {
                 return refusal;
             }
         }
-        String abandoned = outcome.abandoned();
+        String abandoned = outcome.whyAbandoned();
         if (abandoned != null) {
             // The probe has ended early. If the executor (our program in the guest) has reported an error, the feature
             // counts as missing. Otherwise it counts as present, and the search will report that programs end early.
             return outcome.trace().errors().isEmpty() ? null : new Reason(abandoned, Reason.Cause.UNFINISHED);
         }
         // A probe that crashes the kernel has found the feature; the search will report the crash.
-        boolean canCompareCounter = !outcome.crashed() && !counterLineBefore.isEmpty();
+        boolean canCompareCounter = !outcome.hasCrashed() && !counterLineBefore.isEmpty();
         if (canCompareCounter && counterLineBefore.equals(vmstatLine(runner, event))) {
             return new Reason(event + " does not rise", Reason.Cause.NO_EFFECT);
         }
@@ -173,7 +173,7 @@ public final class FeatureProbe {
     }
 
     /** Returns how a call has failed, or null if it has succeeded. */
-    static @Nullable Reason refusal(CallType type, Observation seen) {
+    static @Nullable Reason whyRefused(CallType type, Observation seen) {
         if (seen.result() < 0) {
             String error = Errno.text(seen.result());
             // The kernel may decline some calls at any time, and the setup gets EACCES or the like when it writes to a

@@ -28,9 +28,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * many places, such as frames or addresses, its precondition held, and at which places it is broken.
  */
 final class InvariantChecker {
-    /** The invariants that are named in {@link StateChecks#CHECKED}. */
+    /** The invariants that are named in {@link StateChecks#PART_BY_INVARIANT}. */
     private static final List<Invariant> INVARIANTS = Invariants.ALL.stream()
-            .filter(property -> StateChecks.CHECKED.containsKey(property.name()))
+            .filter(property -> StateChecks.PART_BY_INVARIANT.containsKey(property.name()))
             .toList();
 
     /**
@@ -42,9 +42,9 @@ final class InvariantChecker {
             .findFirst()
             .orElseThrow();
 
-    /** The monitors that are named in {@link StateChecks#CHECKED}. */
+    /** The monitors that are named in {@link StateChecks#PART_BY_INVARIANT}. */
     private static final List<Monitor> MONITORS = Monitors.ALL.stream()
-            .filter(property -> StateChecks.CHECKED.containsKey(property.name()))
+            .filter(property -> StateChecks.PART_BY_INVARIANT.containsKey(property.name()))
             .toList();
 
     private final GuestState guest;
@@ -86,7 +86,7 @@ final class InvariantChecker {
     private @Nullable Failure checkInvariants(Machine machine, Accounting accounting) {
         for (Invariant invariant : INVARIANTS) {
             Checks checks = new Checks();
-            Part neededPart = StateChecks.CHECKED.getOrDefault(invariant.name(), Part.PAGES);
+            Part neededPart = StateChecks.PART_BY_INVARIANT.getOrDefault(invariant.name(), Part.PAGES);
             if (hasAnythingToCheck(neededPart)) {
                 invariant.judge(machine, accounting, checks);
             }

@@ -148,7 +148,7 @@ public final class LeakDetector {
         Usage before = usageWithoutCalls(neutralSetup(firstSetup));
         runner.reset(firstSetup);
         for (Program program : programs) {
-            boolean hasCrashed = runner.next(program, /* profile= */ false).crashed();
+            boolean hasCrashed = runner.runNext(program, /* profile= */ false).hasCrashed();
             CounterReading reading = hasCrashed ? null : readCountersAfter(program.setup());
             if (reading == null || reading.crash() != null) {
                 suspects.add(program);
@@ -214,8 +214,8 @@ public final class LeakDetector {
         }
         for (Program program : programs) {
             history.add(program);
-            Outcome outcome = runner.next(program, /* profile= */ false);
-            if (outcome.crashed()) {
+            Outcome outcome = runner.runNext(program, /* profile= */ false);
+            if (outcome.hasCrashed()) {
                 return new CounterReading(Usage.NONE, outcome.failure(), history);
             }
         }

@@ -12,12 +12,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The result of one run: the program, the trace that the guest reported, and the judgement of that trace.
  *
- * <p>A run has either {@linkplain #completed completed}, or failed, or was abandoned. An abandoned run ended early for
+ * <p>A run has either {@linkplain #isCompleted completed}, or failed, or was abandoned. An abandoned run ended early for
  * a reason that is no bug, such as a lack of memory.
  *
- * @param judged the number of calls that were judged
+ * @param judgedCalls the number of calls that were judged
  * @param failures at most one failure of a call, and then a crash or leaks
- * @param abandoned the reason why the run was abandoned, or null if it was not
+ * @param whyAbandoned the reason why the run was abandoned, or null if it was not
  * @param monitoring the results of the checks on page tables, TLBs and the state of the kernel
  * @param impliedLeaks further leak counters that have kept moving. Reports leave them out, since a leak in
  *     {@code failures} explains them.
@@ -25,9 +25,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Outcome(
         Program program,
         Trace trace,
-        int judged,
+        int judgedCalls,
         List<Failure> failures,
-        @Nullable String abandoned,
+        @Nullable String whyAbandoned,
         Monitoring monitoring,
         List<Failure> impliedLeaks) {
     /** Creates an outcome without the results of monitors. */
@@ -50,14 +50,14 @@ public record Outcome(
             return new Outcome(
                     program,
                     trace,
-                    ofCalls.judged,
+                    ofCalls.judgedCalls,
                     ofCalls.failures,
-                    ofCalls.abandoned,
+                    ofCalls.whyAbandoned,
                     monitoring,
                     /* impliedLeaks= */ List.of());
         }
         // Only the calls before the broken invariant count as judged.
-        int passed = Math.min(ofCalls.judged, invariant.call() - 1);
+        int passed = Math.min(ofCalls.judgedCalls, invariant.call() - 1);
         return new Outcome(
                 program,
                 trace,
@@ -90,33 +90,33 @@ public record Outcome(
      * Judges only the results and values that the calls have observed, and returns the first failure or null. So this
      * finds a wrong value even if a broken rule or a wrong PTE came before it.
      */
-    public @Nullable Failure observed(int pageSize) {
+    public @Nullable Failure findWrongValue(int pageSize) {
         return new CallJudge(program, trace, pageSize, new HashMap<>(), /* checksPageTables= */ false)
                 .judge()
                 .failure();
     }
 
     /** Whether the kernel has reported a bug, so that whatever it does next may be a consequence. */
-    public boolean crashed() {
-        return failures.stream().anyMatch(Failure::crashed);
+    public boolean hasCrashed() {
+        return failures.stream().anyMatch(Failure::includesCrash);
     }
 
     /** Whether every call was made and judged, and nothing has failed. */
-    public boolean completed() {
-        return failures.isEmpty() && abandoned == null;
+    public boolean isCompleted() {
+        return failures.isEmpty() && whyAbandoned == null;
     }
 
     /** Whether the program has passed so far, and can go on. */
-    public boolean paused() {
-        return completed() && trace.end() == Trace.End.PAUSED;
+    public boolean isPaused() {
+        return isCompleted() && trace.end() == Trace.End.PAUSED;
     }
 
     /** Returns this outcome with one failure in place of its own. */
-    public Outcome failing(Failure failure) {
+    public Outcome withOnlyFailure(Failure failure) {
         return new Outcome(
                 program,
                 trace,
-                judged,
+                judgedCalls,
                 List.of(failure),
                 /* abandoned= */ null,
                 monitoring,
@@ -129,7 +129,7 @@ public record Outcome(
     }
 
     /** Returns this outcome with the results of a leak check added. */
-    Outcome leaking(Leaks leaks) {
+    Outcome withLeaks(Leaks leaks) {
         return with(leaks.reported(), leaks.implied());
     }
 
@@ -139,6 +139,6 @@ public record Outcome(
         }
         List<Failure> combined =
                 Stream.concat(failures.stream(), later.stream()).toList();
-        return new Outcome(program, trace, judged, combined, /* abandoned= */ null, monitoring, implied);
+        return new Outcome(program, trace, judgedCalls, combined, /* abandoned= */ null, monitoring, implied);
     }
 }

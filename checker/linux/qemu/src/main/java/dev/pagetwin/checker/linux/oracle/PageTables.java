@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>{@link #check} verifies the entries themselves.
- *   <li>{@link #count} and {@link #explain} tell from the entries which of the specification's invariants the next read
+ *   <li>{@link #countInvariantsTestedBy} and {@link #remarkOnWrongRead} tell from the entries which of the specification's invariants the next read
  *       tests. For example, a read of a page that is not present tests {@code NoLostData}.
  * </ul>
  *
@@ -45,7 +45,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     private static final long CONTIGUOUS = 1L << 52;
 
     /** The names of the invariants and monitors that are checked with these tables. */
-    public static final List<String> CHECKED = checkedNames();
+    public static final List<String> CHECKED_RULES = checkedNames();
 
     /**
      * The state of a PTE before a read. Each state names two invariants of the specification: the first is broken if
@@ -71,7 +71,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         }
     }
 
-    /** Collects the names for {@link #CHECKED}. */
+    /** Collects the names for {@link #CHECKED_RULES}. */
     private static List<String> checkedNames() {
         Set<String> names = new LinkedHashSet<>();
         for (ContpteRule rule : ContpteRule.values()) {
@@ -94,7 +94,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     }
 
     /** Whether a descriptor is a valid PTE with the contiguous bit. */
-    public static boolean contiguous(long descriptor) {
+    public static boolean isContiguous(long descriptor) {
         return (descriptor & (VALID_PAGE | CONTIGUOUS)) == (VALID_PAGE | CONTIGUOUS);
     }
 
@@ -134,7 +134,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
             if (conflict != null) {
                 return Failure.of(Failure.Kind.WRONG_PTE, call, "page " + page + ": " + conflict);
             }
-            if (i >= blockEnd && contiguous(descriptors[i])) {
+            if (i >= blockEnd && isContiguous(descriptors[i])) {
                 // Rounds i down to the start of its block.
                 int blockStart = i - Math.floorMod(i - tableBoundary, blockSize);
                 blockEnd = blockStart + blockSize;
@@ -200,7 +200,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
      * For statistics: each page that the next call reads tests an invariant, depending on the state of its PTE. Passes
      * the name of that invariant to {@code onChecked}, once for each page.
      */
-    void count(Call nextCall, Consumer<String> onChecked) {
+    void countInvariantsTestedBy(Call nextCall, Consumer<String> onChecked) {
         boolean readsData = nextCall.type().readsMapped(Content.Field.DATA);
         boolean readsTags = nextCall.type().readsMapped(Content.Field.TAG);
         if (!readsData && !readsTags) {
@@ -232,7 +232,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
      * Returns a remark for the message about a wrong read by the next call. The remark gives the state of the PTE
      * before the read, and the invariant that is broken. May be empty.
      */
-    String explain(Call nextCall, Violation.Mismatch wrong) {
+    String remarkOnWrongRead(Call nextCall, Violation.Mismatch wrong) {
         PteState state = pteStateBefore(nextCall, wrong.page());
         if (state == null) {
             return "";

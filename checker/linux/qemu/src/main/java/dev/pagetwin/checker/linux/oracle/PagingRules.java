@@ -54,7 +54,7 @@ public final class PagingRules {
     private PagingRules() {}
 
     /** Whether a failure reports that one of the two rules is broken. */
-    public static boolean isBroken(Failure failure) {
+    public static boolean isPagingFailure(Failure failure) {
         return KINDS.contains(failure.kind());
     }
 

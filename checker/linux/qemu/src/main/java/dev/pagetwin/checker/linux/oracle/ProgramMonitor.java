@@ -52,13 +52,13 @@ public final class ProgramMonitor {
     @FunctionalInterface
     public interface Watcher {
         /** Gets the instructions so far, and returns false to interrupt. */
-        boolean goesOn(long instructions);
+        boolean shouldContinue(long instructions);
 
         /**
          * Gets what the program has printed lately, one character for each byte. Called only during the first
          * run, and only while nothing has failed.
          */
-        default void printed(String text) {}
+        default void onOutput(String text) {}
     }
 
     private final Runner runner;
@@ -110,7 +110,7 @@ public final class ProgramMonitor {
             return execution;
         }
         // The user has already seen the program's output, so the second pass reports only its progress.
-        Watcher progressOnly = watcher::goesOn;
+        Watcher progressOnly = watcher::shouldContinue;
         SlicedMmuRules secondPass = SlicedMmuRules.secondPass(runner, breach);
         return new ProgramMonitor(runner, budget, progressOnly, secondPass).execute(start, checksLeaks);
     }
@@ -172,9 +172,9 @@ public final class ProgramMonitor {
             failures.add(failure);
         }
         if (isFirstRun && hasPassedSoFar()) {
-            watcher.printed(slice.text());
+            watcher.onOutput(slice.text());
         }
-        if (!watcher.goesOn(sliceJudge.instructionCount())) {
+        if (!watcher.shouldContinue(sliceJudge.instructionCount())) {
             throw new GuestException("interrupted");
         }
         return slice.completion(WHOLE_PROGRAM_CALL);

@@ -33,7 +33,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A run <i>ends early</i> if it neither passes nor fails, for example because the kernel has refused the program's
  * settings.
  *
- * <p>A run on the base costs time, so callers first ask {@link #possible}, and only then {@link #between}.
+ * <p>A run on the base costs time, so callers first ask {@link #needsRunOnBase}, and only then {@link #findBetween}.
  */
 public final class Regression {
     /** The number under which a trace has the result of the program's setup. */
@@ -47,7 +47,7 @@ public final class Regression {
      *
      * @param first the first call to look at, counted from 1
      */
-    public static boolean possible(Outcome outcome, int first) {
+    public static boolean needsRunOnBase(Outcome outcome, int first) {
         Program program = outcome.program();
         // Calls can be compared only up to the first failure, race or injected failure.
         int last = Math.min(callsBeforeFailure(outcome), Compatibility.comparableCalls(program));
@@ -81,18 +81,18 @@ public final class Regression {
     /** The run's failure if that is a broken paging rule, and else null. */
     private static @Nullable Failure brokenPagingRule(Outcome outcome) {
         Failure failure = outcome.failure();
-        return failure != null && PagingRules.isBroken(failure) ? failure : null;
+        return failure != null && PagingRules.isPagingFailure(failure) ? failure : null;
     }
 
     /** Whether a run was abandoned, and no race, injected failure or shortage of memory can be the reason. */
     private static boolean endsEarly(Outcome outcome) {
-        if (outcome.abandoned() == null) {
+        if (outcome.whyAbandoned() == null) {
             return false;
         }
         Program program = outcome.program();
         // The calls that were judged, and the call at which the run was abandoned.
         List<Call> startedCalls = program.calls()
-                .subList(0, Math.min(outcome.judged() + 1, program.calls().size()));
+                .subList(0, Math.min(outcome.judgedCalls() + 1, program.calls().size()));
         Trace.Completion setup = outcome.trace().completion(SETUP_CALL);
         // The hugetlb pool may fail to get its pages by chance, since that depends on which frames are free.
         boolean lacksHugePages = program.setup().has(Arg.HUGETLB)
@@ -115,7 +115,7 @@ public final class Regression {
 
     /** The failure for a program that ends early on the patched kernel alone. */
     private static Failure earlyEnd(Outcome patched) {
-        String reason = String.valueOf(patched.abandoned());
+        String reason = String.valueOf(patched.whyAbandoned());
         return failure(reason, Failure.NO_CALL, "the program completes only on the base", /* mismatch= */ null);
     }
 
@@ -138,11 +138,11 @@ public final class Regression {
      * Compares the runs of one program, and returns the first regression or null. Calls from the first failure on are
      * not compared. A difference is also ignored if the base has read stale memory, since then the base is wrong.
      */
-    public static @Nullable Failure between(Outcome base, Outcome patched) {
+    public static @Nullable Failure findBetween(Outcome base, Outcome patched) {
         Violation violation = Compatibility.regression(patched.program(), comparableObservations(base), comparableObservations(patched));
         if (violation == null) {
             // The other two kinds of regression count only if the program completes on the base.
-            if (!base.completed()) {
+            if (!base.isCompleted()) {
                 return null;
             }
             return endsEarly(patched) ? earlyEnd(patched) : brokenPagingRule(patched);
@@ -202,9 +202,9 @@ public final class Regression {
      * Whether a run shows a regression that was found earlier: the same wrong value, or the same early end. This needs
      * no run on the base.
      */
-    public static boolean shownBy(Outcome outcome, Failure regression) {
+    public static boolean isShownBy(Outcome outcome, Failure regression) {
         if (isEarlyEnd(regression)) {
-            return regression.subject().equals(outcome.abandoned());
+            return regression.subject().equals(outcome.whyAbandoned());
         }
         Violation.Mismatch mismatch = regression.mismatch();
         Trace.Completion completion = outcome.trace().completion(regression.call());

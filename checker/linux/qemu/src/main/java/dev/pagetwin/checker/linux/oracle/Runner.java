@@ -28,8 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>{@link #run} starts from the initial state, and looks for crashes, wrong values and broken TLB rules;
- *   <li>{@link #check} does the same, and then repeats the program to look for leaks;
- *   <li>{@link #next} starts from the state that the previous program has left;
+ *   <li>{@link #runWithLeakCheck} does the same, and then repeats the program to look for leaks;
+ *   <li>{@link #runNext} starts from the state that the previous program has left;
  *   <li>{@link #pauseAfter} stops after a program's calls, and {@link #resume} tries further calls from there.
  * </ul>
  *
@@ -93,8 +93,8 @@ public final class Runner implements AutoCloseable {
         } else {
             reset(program.setup());
             for (Program before : earlier) {
-                Outcome outcome = next(before, /* profile= */ false);
-                if (outcome.crashed()) {
+                Outcome outcome = runNext(before, /* profile= */ false);
+                if (outcome.hasCrashed()) {
                     return outcome;
                 }
             }
@@ -102,12 +102,12 @@ public final class Runner implements AutoCloseable {
                 vms.saveSnapshotAfter(earlier);
             }
         }
-        return next(program, profile);
+        return runNext(program, profile);
     }
 
     /** Runs a program from the initial state, and then checks for leaks. */
-    public Outcome check(Program program) {
-        return check(/* earlier= */ List.of(), program, LEAK_READINGS);
+    public Outcome runWithLeakCheck(Program program) {
+        return runWithLeakCheck(/* earlier= */ List.of(), program, LEAK_READINGS);
     }
 
     /**
@@ -115,11 +115,11 @@ public final class Runner implements AutoCloseable {
      *
      * @param readings how often a counter must be seen to move before it counts as a leak; at least 2
      */
-    public Outcome check(List<Program> earlier, Program program, int readings) {
+    public Outcome runWithLeakCheck(List<Program> earlier, Program program, int readings) {
         List<Program> programs =
                 Stream.concat(earlier.stream(), Stream.of(program)).toList();
         Outcome outcome = run(earlier, program, /* profile= */ false);
-        if (outcome.crashed()) {
+        if (outcome.hasCrashed()) {
             return outcome;
         }
         CounterReading drift = leakDetector(programs).driftAfterFirstRound(readings, /* needsConfirmation= */ counter -> true);
@@ -129,7 +129,7 @@ public final class Runner implements AutoCloseable {
             return outcome.withFurtherFailures(List.of(crash.withoutCallNumber()));
         }
         Leaks leaks = Leaks.of(drift.usage().counters(), vm());
-        return outcome.leaking(leaks);
+        return outcome.withLeaks(leaks);
     }
 
     /** Returns a detector for the leaks of programs that run one after the other. */
@@ -142,18 +142,18 @@ public final class Runner implements AutoCloseable {
      *
      * @param profile whether the trace records the timing of each call
      */
-    public Outcome next(Program program, boolean profile) {
+    public Outcome runNext(Program program, boolean profile) {
         vms.select(program.setup());
         Trace trace = vm().run(program, profile);
         // Only programs that hibernate ask for the large RAM. QEMU runs their instructions faster than usual, so each
         // instruction counts for less.
         int speedup = program.setup().is(Arg.RAM, "large") ? HIBERNATION_SPEEDUP : 1;
-        cost += cost(trace) / speedup;
+        cost += costOf(trace) / speedup;
         return traceJudge.judge(program, trace);
     }
 
     /**
-     * Runs a program's calls from the initial state, and pauses it with its processes alive. {@link Outcome#paused}
+     * Runs a program's calls from the initial state, and pauses it with its processes alive. {@link Outcome#isPaused}
      * tells whether it got that far. Pausing after the same program again only restores a snapshot.
      *
      * @param earlier a program to run first, followed by the kernel's deferred work; or null. If the kernel crashes
@@ -167,15 +167,15 @@ public final class Runner implements AutoCloseable {
         }
         reset(program.setup());
         if (earlier != null) {
-            Outcome before = next(earlier, /* profile= */ false);
+            Outcome before = runNext(earlier, /* profile= */ false);
             // If the kernel crashes in the earlier program, or in its deferred work, the main program cannot run.
-            if (before.crashed() || traceJudge.findFailureOutsideCalls(vm().settle()) != null) {
+            if (before.hasCrashed() || traceJudge.findFailureOutsideCalls(vm().settle()) != null) {
                 return before;
             }
         }
         // No program is paused yet, so resume() runs this program from its first call.
         Outcome outcome = resume(program, /* unchecked= */ false);
-        if (outcome.paused()) {
+        if (outcome.isPaused()) {
             // The snapshot is recognised by the program alone, so it cannot be reused if an earlier program has run.
             vms.saveSnapshotOfPause(earlier == null ? outcome : null);
         }
@@ -194,7 +194,7 @@ public final class Runner implements AutoCloseable {
     }
 
     /** Resumes a paused program, and records the timing of each call in the trace. Only crashes count. */
-    public Outcome profile(Program program) {
+    public Outcome resumeWithTiming(Program program) {
         Trace trace = vm().runTo(program, program.calls().size(), /* profile= */ true);
         return traceJudge.judge(program.unchecked(), trace);
     }
@@ -204,9 +204,9 @@ public final class Runner implements AutoCloseable {
         reset(programs.get(0).setup());
         BitSet executed = (BitSet) vm().bootTrace().coverage().clone();
         for (Program program : programs) {
-            Outcome outcome = next(program, /* profile= */ false);
+            Outcome outcome = runNext(program, /* profile= */ false);
             executed.or(outcome.trace().coverage());
-            if (outcome.crashed()) {
+            if (outcome.hasCrashed()) {
                 return executed;
             }
         }
@@ -253,7 +253,7 @@ public final class Runner implements AutoCloseable {
     }
 
     /** Reads a file of the guest in the initial state. */
-    public Trace read(String path) {
+    public Trace readFile(String path) {
         reset(DEFAULT_SETUP);
         Trace trace = vm().read(path);
         Failure crash = traceJudge.findFailureOutsideCalls(trace);
@@ -290,7 +290,7 @@ public final class Runner implements AutoCloseable {
      * The names of the rules for page tables and TLBs that were broken so far without known harm. They are not
      * failures, but the report asks the user to review them.
      */
-    public Set<String> forReview() {
+    public Set<String> rulesForReview() {
         return traceJudge.rulesForReview();
     }
 
@@ -308,7 +308,7 @@ public final class Runner implements AutoCloseable {
     }
 
     /** The work of one program, in average calls. */
-    public static long cost(Trace trace) {
+    public static long costOf(Trace trace) {
         return START_COST + trace.instructions() / INSTRUCTIONS_PER_CALL;
     }
 
@@ -318,7 +318,7 @@ public final class Runner implements AutoCloseable {
     }
 
     /** Adds the cost and the coverage of work whose result came from a cache, as if it had been done now. */
-    void account(long workCost, BitSet workCoverage) {
+    void addCachedWork(long workCost, BitSet workCoverage) {
         cost += workCost;
         coverage.or(workCoverage);
     }

@@ -54,7 +54,7 @@ final class SliceJudge {
             failure = StateChecks.of(slice.states()).failure();
         }
         // The calls of a user's program have no numbers.
-        return failure == null ? null : failure.at(Failure.NO_CALL);
+        return failure == null ? null : failure.withCall(Failure.NO_CALL);
     }
 
     /**

@@ -18,18 +18,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Each invariant declares what it needs to know, and is checked only if a real kernel's state provides that.
  *
- * @param reached for the name of each invariant, at how many places, such as frames, its precondition held
+ * @param checkCounts for the name of each invariant, at how many places, such as frames, its precondition held
  * @param failure the first broken invariant, or null
  */
 public record StateChecks(
-        Map<String, Long> reached, @Nullable Failure failure) {
+        Map<String, Long> checkCounts, @Nullable Failure failure) {
     /** The result if no state was read. */
     static final StateChecks NONE = new StateChecks(Map.of(), /* failure= */ null);
 
     /** The names of the invariants and monitors that are checked, each with the part of the state that it needs. */
-    public static final Map<String, Part> CHECKED = partsByInvariant();
+    public static final Map<String, Part> PART_BY_INVARIANT = partsByInvariant();
 
-    /** Builds {@link #CHECKED} from what each invariant and monitor declares that it needs of a kernel. */
+    /** Builds {@link #PART_BY_INVARIANT} from what each invariant and monitor declares that it needs of a kernel. */
     private static Map<String, Part> partsByInvariant() {
         Map<String, KernelCheck> declared = new HashMap<>();
         Invariants.ALL.forEach(invariant -> declared.put(invariant.name(), invariant.onKernels()));
@@ -71,7 +71,7 @@ public record StateChecks(
 
     /** Returns these results with the counts of checks that were made elsewhere. */
     StateChecks plus(Map<String, Long> more) {
-        Map<String, Long> counts = new HashMap<>(reached);
+        Map<String, Long> counts = new HashMap<>(checkCounts);
         counts.putAll(more);
         return new StateChecks(counts, failure);
     }

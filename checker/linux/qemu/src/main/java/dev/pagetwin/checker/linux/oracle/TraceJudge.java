@@ -52,11 +52,11 @@ final class TraceJudge {
         }
         if (wrongValue != null && isCloserToCause(wrongValue, crashOrBreach, trace)) {
             // Report two failures: first the wrong value, and then the crash.
-            Failure wrongValueWithCrashReport = wrongValue.followedBy(crashOrBreach);
-            return outcome.failing(wrongValueWithCrashReport).withFurtherFailures(List.of(crashOrBreach));
+            Failure wrongValueWithCrashReport = wrongValue.withLaterCrash(crashOrBreach);
+            return outcome.withOnlyFailure(wrongValueWithCrashReport).withFurtherFailures(List.of(crashOrBreach));
         }
         // The crash becomes the only failure. It replaces a wrong value, if there is one.
-        return outcome.failing(crashOrBreach);
+        return outcome.withOnlyFailure(crashOrBreach);
     }
 
     /** If the kernel has stopped in the middle of the program, returns the first call that has no result. */
@@ -64,8 +64,8 @@ final class TraceJudge {
         Trace.End end = outcome.trace().end();
         boolean hasKernelStopped = end == Trace.End.STALLED || end == Trace.End.PANICKED;
         boolean isCutShort =
-                outcome.failure() == null && outcome.judged() < program.calls().size();
-        return hasKernelStopped && isCutShort ? outcome.judged() + 1 : Failure.NO_CALL;
+                outcome.failure() == null && outcome.judgedCalls() < program.calls().size();
+        return hasKernelStopped && isCutShort ? outcome.judgedCalls() + 1 : Failure.NO_CALL;
     }
 
     /**

@@ -25,21 +25,21 @@ public final class CounterNotes {
 
     private static void describeReviews(KernelSummary summary, Statistics counters) {
         for (String rule : counters.group(CounterGroup.REVIEW).keySet()) {
-            summary.line(Topic.REVIEW, HardwareRules.reviewNote(rule));
-            summary.caveat(rule + " needs review");
+            summary.note(Topic.REVIEW, HardwareRules.reviewNote(rule));
+            summary.addCaveat(rule + " needs review");
         }
     }
 
     /** Notes the calls for which the executor did not simply make one system call. */
     private static void describeDetours(KernelSummary summary, Statistics counters) {
         counters.group(CounterGroup.DETOUR)
-                .forEach((note, calls) -> summary.detail(Topic.GUEST, "in " + Phrases.count(calls, "call") + ", " + note));
+                .forEach((note, calls) -> summary.detailNote(Topic.GUEST, "in " + Phrases.count(calls, "call") + ", " + note));
     }
 
     private static void describeErrors(KernelSummary summary, List<String> errors) {
-        errors.forEach(error -> summary.line(Topic.GUEST, error + ", between programs"));
+        errors.forEach(error -> summary.note(Topic.GUEST, error + ", between programs"));
         if (!errors.isEmpty()) {
-            summary.caveat("the executor had " + Phrases.count(errors.size(), "error") + " between programs");
+            summary.addCaveat("the executor had " + Phrases.count(errors.size(), "error") + " between programs");
         }
     }
 
@@ -49,7 +49,7 @@ public final class CounterNotes {
      */
     private static void describePromises(KernelSummary summary, Statistics counters) {
         if (counters.sum(CounterGroup.PROMISE) + counters.sum(CounterGroup.BROKEN_PROMISE) > 0) {
-            Promise.ALL.forEach(promise -> summary.detail(Topic.PROMISES, promise.name() + ": " + statusOf(promise, counters)));
+            Promise.ALL.forEach(promise -> summary.detailNote(Topic.PROMISES, promise.name() + ": " + statusOf(promise, counters)));
         }
     }
 

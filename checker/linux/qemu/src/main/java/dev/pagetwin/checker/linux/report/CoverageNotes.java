@@ -31,14 +31,14 @@ public final class CoverageNotes {
     public static List<TestResult> addCoverage(KernelSummary summary, List<TestResult> results, CoverageReport measured, CoverageGate gate, Stop stop) {
         if (summary.hasEndedAtBoot()) {
             summary.setCoverage(withoutGaps(measured));
-            summary.line(Topic.COVERAGE, "unknown, since the run ended at boot");
+            summary.note(Topic.COVERAGE, "unknown, since the run ended at boot");
             return results;
         }
         // An interrupted run has not got to all code, so it cannot say what never runs.
         boolean interrupted = stop.shouldStop();
         CoverageReport report = interrupted ? withoutGaps(measured) : measured;
         TestResult coverageResult = VerdictTable.judge(new LineCoverage(gate, report));
-        summary.line(Topic.COVERAGE, report.summary() + (interrupted ? "; the run was interrupted" : ""));
+        summary.note(Topic.COVERAGE, report.summary() + (interrupted ? "; the run was interrupted" : ""));
         summary.setCoverage(report);
         boolean passes =
                 coverageResult.verdict() == Verdict.PASS && results.stream().noneMatch(TestResult::isNewFailure);
@@ -61,25 +61,25 @@ public final class CoverageNotes {
     private static void describeUntestedLines(KernelSummary summary, CoverageReport report, boolean passes, boolean interrupted) {
         boolean passesInFull = passes && !interrupted;
         if (passesInFull && !report.gaps().isEmpty() && report.count(Status.RAN) == 0) {
-            summary.caveat("the patch is untested");
+            summary.addCaveat("the patch is untested");
         }
         Relevance relevanceOfGaps = passes ? Relevance.THIS_RUN : Relevance.DETAIL;
         report.gaps().forEach(gap -> summary.addNote(new Note(Topic.UNTESTED, gap.text(), relevanceOfGaps)));
-        report.places(Status.NOT_BUILT).forEach(place -> summary.line(Topic.UNTESTED, "not built, " + place));
+        report.places(Status.NOT_BUILT).forEach(place -> summary.note(Topic.UNTESTED, "not built, " + place));
         if (passesInFull) {
-            CoverageAdvice.advice(report).forEach(advice -> summary.line(Topic.UNTESTED, advice));
+            CoverageAdvice.advice(report).forEach(advice -> summary.note(Topic.UNTESTED, advice));
         }
         // Two kinds of lines do not count. A FOLDED line has no instruction of its own, although its condition ran. An
         // EXEMPT line cannot run in this guest, whatever the program.
-        report.places(Status.FOLDED).forEach(place -> summary.line(Topic.UNCOUNTED, place));
-        report.places(Status.EXEMPT).forEach(place -> summary.line(Topic.UNCOUNTED, place));
+        report.places(Status.FOLDED).forEach(place -> summary.note(Topic.UNCOUNTED, place));
+        report.places(Status.EXEMPT).forEach(place -> summary.note(Topic.UNCOUNTED, place));
     }
 
     /** Says that the series changes memory barriers, which a guest under QEMU cannot test. */
     public static void reportChangedOrdering(KernelSummary summary, ChangedOrdering ordering) {
-        summary.caveat(ordering.message());
+        summary.addCaveat(ordering.message());
         ordering.changes()
                 .forEach(change ->
-                        summary.line(Topic.UNTESTED, "the ordering of " + change.primitive() + " in " + change.path()));
+                        summary.note(Topic.UNTESTED, "the ordering of " + change.primitive() + " in " + change.path()));
     }
 }

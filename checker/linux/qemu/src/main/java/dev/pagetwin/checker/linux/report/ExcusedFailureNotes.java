@@ -41,15 +41,15 @@ public final class ExcusedFailureNotes {
             summary.addNote(new Note(Topic.KNOWN, String.join(", ", excused) + " (" + rule.text() + ")", relevance));
         });
         if (!titles.isEmpty()) {
-            summary.background(Topic.KNOWN, "no file is written for a known failure");
+            summary.backgroundNote(Topic.KNOWN, "no file is written for a known failure");
         }
     }
 
     /** Names the failures of the base on programs that the patched kernel passes. */
     public static void reportFixes(KernelSummary summary, List<Finding> findings) {
         // Redaction.name() gives the signature of a failure, or only its title if it may be a security bug.
-        List<String> names = findings.stream().map(Redaction::name).distinct().toList();
+        List<String> names = findings.stream().map(Redaction::publishableName).distinct().toList();
         names.forEach(name -> summary.add(new FixedFailure(name)));
-        names.forEach(name -> summary.line(Topic.FIXED, name));
+        names.forEach(name -> summary.note(Topic.FIXED, name));
     }
 }

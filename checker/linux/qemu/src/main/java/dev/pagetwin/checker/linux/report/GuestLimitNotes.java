@@ -22,9 +22,9 @@ public final class GuestLimitNotes {
 
     /** Names the kernel, and the limits of its page size. */
     public static void nameKernel(KernelSummary summary, Capabilities kernel) {
-        summary.line(Topic.KERNEL, "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
+        summary.note(Topic.KERNEL, "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
         if (kernel.pageSize() > THP_SWAP_PAGE_SIZE) {
-            summary.background(
+            summary.backgroundNote(
                     Topic.SKIPPED,
                     "swap-out and swap-in of whole large folios: with " + kernel.pageSize() / 1024
                             + " KB pages reclaim splits them, unless a patch enables CONFIG_THP_SWAP");
@@ -45,17 +45,17 @@ public final class GuestLimitNotes {
         Map<String, List<String>> byReason = new LinkedHashMap<>();
         skips.forEach(skip -> byReason.computeIfAbsent(skip.message(), unused -> new ArrayList<>())
                 .add(skip.test()));
-        byReason.forEach((reason, names) -> summary.background(Topic.SKIPPED, String.join(", ", names) + ": " + reason));
+        byReason.forEach((reason, names) -> summary.backgroundNote(Topic.SKIPPED, String.join(", ", names) + ": " + reason));
     }
 
     /** Notes which checks of the TLB rules and of the page invariants cannot be made on this guest. */
     public static void reportMissingChecks(KernelSummary summary, VmConfig vm) {
         if (!vm.monitored()) {
-            summary.line(Topic.SKIPPED, "the TLB rules and the invariants, because of " + VmConfig.NO_MONITORS);
+            summary.note(Topic.SKIPPED, "the TLB rules and the invariants, because of " + VmConfig.NO_MONITORS);
         } else if (vm.layout().equals(Layout.NONE)) {
             // The layout has the addresses and field offsets by which kernel structures are read. It is known only for
             // a kernel that pagetwin has built from a source tree.
-            summary.detail(Topic.SKIPPED, "the invariants of pages and swap slots: they need --tree");
+            summary.detailNote(Topic.SKIPPED, "the invariants of pages and swap slots: they need --tree");
         } else {
             reportUnreadableParts(summary, vm.layout());
         }
@@ -74,6 +74,6 @@ public final class GuestLimitNotes {
                 .collect(Collectors.joining(" and "))
                 .replace('_', ' ');
         String firstMissingName = layout.missing(unreadable.get(0)).get(0);
-        summary.line(Topic.SKIPPED, "the invariants of " + parts + ": found no " + firstMissingName + " in this kernel");
+        summary.note(Topic.SKIPPED, "the invariants of " + parts + ": found no " + firstMissingName + " in this kernel");
     }
 }

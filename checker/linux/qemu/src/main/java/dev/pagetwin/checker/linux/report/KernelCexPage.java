@@ -110,7 +110,7 @@ public final class KernelCexPage {
         model.put("rationale", failure.rationale());
         model.put("found", mismatch == null ? "" : KernelCexText.formatValue(mismatch, mismatch.found()));
         model.put("expected", mismatch == null ? "" : expected(mismatch));
-        model.put("advice", failure.sensitive() ? KernelCexText.SECURITY_ADVICE : "");
+        model.put("advice", failure.mayBeSecurityBug() ? KernelCexText.SECURITY_ADVICE : "");
         model.put(
                 "earlier",
                 cex.finding().earlier().stream().map(Program::toString).toList());

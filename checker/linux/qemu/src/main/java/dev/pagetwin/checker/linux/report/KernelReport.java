@@ -29,33 +29,33 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * collects its contents during the run, and the command then prints one of these results:
  *
  * <ul>
- *   <li>{@link #written} writes the complete report to a file, and gives the terminal a brief form;
- *   <li>{@link #listed} and {@link #brief} write no file, and give the terminal the notes.
+ *   <li>{@link #writeFileAndSummarise} writes the complete report to a file, and gives the terminal a brief form;
+ *   <li>{@link #resultWithAllNotes} and {@link #resultWithMajorNotes} write no file, and give the terminal the notes.
  * </ul>
  *
  * <p>The <em>base</em> is the kernel without the patch series. A <em>behaviour change</em> is a difference from the
  * base that the specification allows. A failure is <em>new</em> unless it is a known bug.
  *
- * @param patch the title of the series; empty without one
+ * @param patchTitle the title of the series; empty without one
  * @param tests the results, which alone decide the verdict
- * @param compared the behaviour changes that do not fail the run. They are also in {@code tests}. Null if nothing was
+ * @param behaviourChanges the behaviour changes that do not fail the run. They are also in {@code tests}. Null if nothing was
  *     compared with the base
  * @param caveats remarks for the verdict's line that do not fail the run, such as {@code 2 new warnings}
  * @param coverage which changed lines have run; null without a series
  * @param search the description of the search for failures; null if the command made no search
  * @param counters the statistics that end the complete report, by their labels
- * @param passed what a PASS says, such as {@code no new failure}
+ * @param passMessage what a PASS says, such as {@code no new failure}
  */
 public record KernelReport(
-        String patch,
+        String patchTitle,
         List<TestResult> tests,
-        @Nullable List<TestResult> compared,
+        @Nullable List<TestResult> behaviourChanges,
         List<String> caveats,
         @Nullable CoverageReport coverage,
-        @Nullable Searched search,
+        @Nullable SearchDescription search,
         List<Note> notes,
         Map<String, Long> counters,
-        String passed) {
+        String passMessage) {
     /** Decides where a note is shown. The complete report and JSON have every note. */
     public enum Relevance {
         /** Specific to this run, and shown everywhere. */
@@ -84,30 +84,30 @@ public record KernelReport(
      * @param json makes its part of the JSON report
      * @param matrix makes the data of its tables in the HTML report
      */
-    public record Searched(String extent, Supplier<Record> json, Supplier<Record> matrix) {}
+    public record SearchDescription(String extent, Supplier<Record> json, Supplier<Record> matrix) {}
 
     /**
      * Returns a copy with further notes, in which {@code explain} has added details to each test result.
      * {@code explain} must not change a verdict.
      */
-    public KernelReport explained(UnaryOperator<TestResult> explain, List<Note> furtherNotes) {
+    public KernelReport withExplanations(UnaryOperator<TestResult> explain, List<Note> furtherNotes) {
         return new KernelReport(
-                patch,
+                patchTitle,
                 tests.stream().map(explain).toList(),
-                compared == null ? null : changesOrEmpty().stream().map(explain).toList(),
+                behaviourChanges == null ? null : changesOrEmpty().stream().map(explain).toList(),
                 caveats,
                 coverage,
                 search,
                 Stream.concat(notes.stream(), furtherNotes.stream()).toList(),
                 counters,
-                passed);
+                passMessage);
     }
 
     /**
      * Writes the complete report to {@code --out}, and returns the result for the terminal. The terminal gets the brief
      * form, unless {@code verbose} is set or the file cannot be written.
      */
-    public RunResult written(RunContext context, boolean verbose) {
+    public RunResult writeFileAndSummarise(RunContext context, boolean verbose) {
         Path file = context.out().resolve(TreeFiles.REPORT);
         boolean isFileWritten = context.tryWrite(() -> Output.write(file, fileText()));
         boolean printsEverything = verbose || !isFileWritten;
@@ -123,7 +123,7 @@ public record KernelReport(
     }
 
     private List<Note> notesForTerminal() {
-        if (verdict() == Verdict.PASS && !patch.isEmpty()) {
+        if (verdict() == Verdict.PASS && !patchTitle.isEmpty()) {
             return TerminalNotes.afterPatchPassed(notes);
         }
         return tests.stream().anyMatch(TestResult::isNewFailure) ? TerminalNotes.afterNewFailure(notes) : notes;
@@ -133,7 +133,7 @@ public record KernelReport(
      * Returns the result of a command that prints the result of every test itself, and writes no report file. The row
      * of behaviour changes is left empty.
      */
-    public RunResult listed() {
+    public RunResult resultWithAllNotes() {
         NoteRows rows = NoteRows.complete(notes);
         List<String> lines = rows.linesWithoutChanges();
         // Drop the first row, Topic.OUTPUT. That row has the details of the user's tests, which this command prints
@@ -143,14 +143,14 @@ public record KernelReport(
     }
 
     /**
-     * Returns the result of {@code linux run}. It is like {@link #listed}, but has no search, and no notes of relevance
+     * Returns the result of {@code linux run}. It is like {@link #resultWithAllNotes}, but has no search, and no notes of relevance
      * {@link Relevance#DETAIL}.
      */
-    public RunResult brief() {
+    public RunResult resultWithMajorNotes() {
         List<Note> majorNotes = notes.stream().filter(Note::isInBriefForm).toList();
         return new KernelReport(
-                        patch, tests, compared, caveats, coverage, /* search= */ null, majorNotes, counters, passed)
-                .listed();
+                        patchTitle, tests, behaviourChanges, caveats, coverage, /* search= */ null, majorNotes, counters, passMessage)
+                .resultWithAllNotes();
     }
 
     /** The result of the command, with these lines as its summary. */
@@ -173,7 +173,7 @@ public record KernelReport(
         }
         if (!changesOrEmpty().isEmpty()) {
             parts.add(Phrases.count(changesOrEmpty().size(), "behaviour change"));
-        } else if (verdict() == Verdict.PASS && compared != null) {
+        } else if (verdict() == Verdict.PASS && behaviourChanges != null) {
             parts.add("no behaviour change");
         }
         parts.addAll(caveats);
@@ -194,12 +194,12 @@ public record KernelReport(
             return "found " + Phrases.count(titles.size(), "new failure") + ": " + Phrases.first(2, titles);
         }
         return verdict() == Verdict.PASS
-                ? passed
+                ? passMessage
                 : inconclusiveTests().map(TestResult::message).findFirst().orElse("no test ran");
     }
 
     private List<TestResult> changesOrEmpty() {
-        return Objects.requireNonNullElse(compared, List.of());
+        return Objects.requireNonNullElse(behaviourChanges, List.of());
     }
 
     private Stream<TestResult> inconclusiveTests() {
@@ -256,7 +256,7 @@ public record KernelReport(
                 .toList();
         // The page shows the behaviour changes in a section of their own, so the brief text leaves them out.
         return new PatchPage(
-                        patch,
+                        patchTitle,
                         lastLine.text(),
                         failedAndInconclusiveTests(),
                         /* tables= */ RunPage.Section.ofOutcomes(tests),

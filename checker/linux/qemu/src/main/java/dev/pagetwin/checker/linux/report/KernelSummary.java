@@ -63,7 +63,7 @@ public final class KernelSummary {
     private @Nullable List<TestResult> changes;
 
     /** The description of the search; null if there was none. */
-    private KernelReport.@Nullable Searched searched;
+    private KernelReport.@Nullable SearchDescription searched;
 
     /** Which changed lines have run; null until the coverage is known. */
     private @Nullable CoverageReport coverage;
@@ -91,10 +91,10 @@ public final class KernelSummary {
     }
 
     /** Adds the result of one of the user's tests. Even if it passes or is skipped, the report shows its details. */
-    public void show(TestResult test) {
+    public void addWithDetails(TestResult test) {
         add(test);
         if (test.verdict() == Verdict.PASS || test.verdict() == Verdict.SKIP) {
-            line(Topic.OUTPUT, String.join("\n", RunReport.lines(test, Colours.PLAIN)) + "\n\n");
+            note(Topic.OUTPUT, String.join("\n", RunReport.lines(test, Colours.PLAIN)) + "\n\n");
         }
     }
 
@@ -116,7 +116,7 @@ public final class KernelSummary {
      * Returns the lines that show a litmus test and its table of outcomes. After {@link #divertTables}, this hands the
      * table over instead, and returns no lines.
      */
-    public List<String> present(OutcomeTable<Sweep> table) {
+    public List<String> showOrDivertTable(OutcomeTable<Sweep> table) {
         if (tableConsumer != null) {
             tableConsumer.accept(table);
             return List.of();
@@ -128,17 +128,17 @@ public final class KernelSummary {
     // Notes and caveats.
 
     /** Adds a line to the terminal's summary and to the complete report. */
-    public void line(Topic topic, String text) {
+    public void note(Topic topic, String text) {
         notes.add(new Note(topic, text, Relevance.THIS_RUN));
     }
 
     /** Adds a line that would be there with any patch. The terminal leaves it out if a series passes. */
-    public void background(Topic topic, String text) {
+    public void backgroundNote(Topic topic, String text) {
         notes.add(new Note(topic, text, Relevance.BACKGROUND));
     }
 
     /** Adds a line that only the complete report has, and the terminal does not. */
-    public void detail(Topic topic, String text) {
+    public void detailNote(Topic topic, String text) {
         notes.add(new Note(topic, text, Relevance.DETAIL));
     }
 
@@ -147,7 +147,7 @@ public final class KernelSummary {
     }
 
     /** Adds a remark to the verdict's line, whatever the verdict. */
-    public void caveat(String text) {
+    public void addCaveat(String text) {
         if (!caveats.contains(text)) {
             caveats.add(text);
         }
@@ -160,26 +160,26 @@ public final class KernelSummary {
      *     then say how to report such a bug
      */
     public void reportFile(Path file, boolean withheld) {
-        line(Topic.FILE, "written to " + file);
+        note(Topic.FILE, "written to " + file);
         if (withheld) {
-            Redaction.ADVICE.lines().forEach(advice -> line(Topic.FILE, advice));
+            Redaction.ADVICE.lines().forEach(advice -> note(Topic.FILE, advice));
         }
     }
 
     /** Adds an error about a file. The text starts with its path. */
     public void reportFileError(String text) {
-        line(Topic.FILE, text);
+        note(Topic.FILE, text);
     }
 
     /** Names the file of a failing program that was not minimised, because the run ended too early. */
     public void reportUnshrunkFile(Path file) {
-        line(Topic.FILE, "a failure was not shrunk; written to " + file);
+        note(Topic.FILE, "a failure was not shrunk; written to " + file);
     }
 
     // Counters.
 
     /** Sets the description of the search, and adds its counters. */
-    public void addSearch(KernelReport.Searched search, Statistics counts) {
+    public void addSearch(KernelReport.SearchDescription search, Statistics counts) {
         searched = search;
         counters.add(counts);
     }
@@ -200,7 +200,7 @@ public final class KernelSummary {
     public void addBootErrors(List<ExecutorError> errors) {
         for (ExecutorError error : errors) {
             bootErrors.add(error.toString());
-            detail(Topic.GUEST, error.toString());
+            detailNote(Topic.GUEST, error.toString());
         }
     }
 
@@ -245,7 +245,7 @@ public final class KernelSummary {
     }
 
     /** Records a behaviour change, and returns whether neither its name nor its signature was recorded before. */
-    public boolean isNewChange(String name, String signature) {
+    public boolean recordChangeIfNew(String name, String signature) {
         return reportedChanges.add(name) && reportedChanges.add(signature);
     }
 
@@ -272,7 +272,7 @@ public final class KernelSummary {
      * Returns an empty summary for a further search that follows this one, for example on kernels with lockdep. The new
      * summary will not report the behaviour changes of this summary again.
      */
-    public KernelSummary further() {
+    public KernelSummary forFurtherSearch() {
         KernelSummary further = new KernelSummary();
         further.reportedChanges = reportedChanges;
         further.patch = patch;
@@ -284,10 +284,10 @@ public final class KernelSummary {
      *
      * @param name what sets the search apart, such as {@code with lockdep}
      */
-    public void addFurther(KernelSummary further, String name, List<TestResult> furtherChanges) {
-        KernelReport.Searched search = further.searched;
+    public void addFurtherSearch(KernelSummary further, String name, List<TestResult> furtherChanges) {
+        KernelReport.SearchDescription search = further.searched;
         if (search != null) {
-            detail(Topic.SEARCHED, name + ": " + search.extent());
+            detailNote(Topic.SEARCHED, name + ": " + search.extent());
         }
         // Of the further search's notes, keep only the notes on known failures and on triage.
         further.notes.stream()
@@ -310,11 +310,11 @@ public final class KernelSummary {
 
     /** Adds the results and notes of one kernel, in a run that tests several kernels. */
     public void addKernel(String name, KernelSummary kernel) {
-        kernel.tests.forEach(test -> show(test.withName(test.name() + " on " + name)));
+        kernel.tests.forEach(test -> addWithDetails(test.withName(test.name() + " on " + name)));
         // Skip the OUTPUT notes, which have the details of the tests, since these were just added again
         // with the kernel's name.
         kernel.notes.stream().filter(note -> note.topic() != Topic.OUTPUT).forEach(notes::add);
-        kernel.caveats.forEach(this::caveat);
+        kernel.caveats.forEach(this::addCaveat);
         counters.add(kernel.counters);
     }
 
@@ -330,7 +330,7 @@ public final class KernelSummary {
     public KernelReport report(List<TestResult> results, RunContext context, String passMessage) {
         CounterNotes.addTo(this, counters, errorsAfterBoot());
         if (unreplayableCount > 0) {
-            background(
+            backgroundNote(
                     Topic.SKIPPED,
                     Phrases.count(unreplayableCount, "counterexample") + " that this kernel cannot replay");
         }
@@ -357,7 +357,7 @@ public final class KernelSummary {
                 .map(TestResult::signature)
                 .distinct()
                 .toList();
-        accepted.forEach(signature -> line(Topic.KNOWN, signature + " (accepted by --baseline)"));
+        accepted.forEach(signature -> note(Topic.KNOWN, signature + " (accepted by --baseline)"));
         if (!accepted.isEmpty()) {
             caveats.add(accepted.size() + " accepted by --baseline");
         }

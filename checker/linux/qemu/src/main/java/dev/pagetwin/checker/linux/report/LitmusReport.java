@@ -28,22 +28,22 @@ public record LitmusReport(
         LitmusResults results = table.tested().results();
 
         if (finished && results.neverOverlapped()) {
-            summary.caveat("the calls of a race never overlapped");
+            summary.addCaveat("the calls of a race never overlapped");
         }
         if (table.tested().exceedsBudget()) {
-            summary.caveat("a long race was only sampled");
+            summary.addCaveat("a long race was only sampled");
         }
         if (finished && table.tested().injectsFailures() && results.statistics().get(Counter.INJECTED) == 0) {
-            summary.caveat("fail-nth injected no failure in a test");
+            summary.addCaveat("fail-nth injected no failure in a test");
         }
         if (table.firstProgramOfEachOutcome().stream().anyMatch(program -> program.uses(Arg.UNCHECKED))) {
-            summary.caveat("some runs were unchecked");
+            summary.addCaveat("some runs were unchecked");
         }
         if (!table.tested().unknownFacts().isEmpty()) {
-            summary.caveat("some facts are unknown");
+            summary.addCaveat("some facts are unknown");
         }
         if (table.base() != null && table.countUncomparedCases() > 0) {
-            summary.caveat("some cases were not compared");
+            summary.addCaveat("some cases were not compared");
         }
     }
 

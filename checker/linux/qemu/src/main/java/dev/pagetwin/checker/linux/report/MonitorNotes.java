@@ -30,7 +30,7 @@ final class MonitorNotes {
             checks.remove(MmuRule.DIRTY_STATE_IS_KEPT.title());
         }
         Map<String, Long> invariants = counters.group(CounterGroup.INVARIANT);
-        summary.line(
+        summary.note(
                 Topic.TESTED,
                 checks.size() + " TLB and tag rules at BBM level "
                         + String.join(
@@ -41,17 +41,17 @@ final class MonitorNotes {
         }
         counters.group(CounterGroup.EXEMPTION)
                 .forEach((name, count) -> noteCount(summary, Topic.EXEMPTED, count, name));
-        PageTables.CHECKED.forEach(name -> noteCount(summary, Topic.MONITORS, invariants.getOrDefault(name, 0L), name));
+        PageTables.CHECKED_RULES.forEach(name -> noteCount(summary, Topic.MONITORS, invariants.getOrDefault(name, 0L), name));
         if (counters.get(Counter.STATES) > 0) {
             String format = "%,d read; left out: %,d not at rest, and those with two CPUs";
             long busy = counters.get(Counter.BUSY_STATES);
-            summary.detail(Topic.STATES, String.format(Locale.ROOT, format, counters.get(Counter.STATES), busy));
-            new TreeSet<>(StateChecks.CHECKED.keySet())
+            summary.detailNote(Topic.STATES, String.format(Locale.ROOT, format, counters.get(Counter.STATES), busy));
+            new TreeSet<>(StateChecks.PART_BY_INVARIANT.keySet())
                     .forEach(name -> noteCount(summary, Topic.STATES, invariants.getOrDefault(name, 0L), name));
         }
     }
 
     private static void noteCount(KernelSummary summary, Topic topic, long count, String name) {
-        summary.detail(topic, Phrases.count(count, "time") + " " + name);
+        summary.detailNote(topic, Phrases.count(count, "time") + " " + name);
     }
 }

@@ -19,10 +19,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Formats the output of a user's C program or a selftest for the report: an excerpt for the terminal, and the complete
  * text for a log file. If a problem may be a security bug of a released kernel, the excerpt is withheld.
  *
- * @param judged the program's runs on the kernel under test and on the base (the kernel without the patch), and the
+ * @param judgement the program's runs on the kernel under test and on the base (the kernel without the patch), and the
  *     problems found in them
  */
-public record ProgramReport(String name, ProgramJudgement judged) {
+public record ProgramReport(String name, ProgramJudgement judgement) {
     private static final long BYTES_PER_GIB = 1L << 30;
 
     /** An excerpt has this many lines from the end of the output. */
@@ -55,7 +55,7 @@ public record ProgramReport(String name, ProgramJudgement judged) {
      */
     public List<String> detail(@Nullable Path file) {
         boolean withheld = withholdsAny();
-        List<String> output = outputLines(judged.run());
+        List<String> output = outputLines(judgement.run());
         List<String> kernelLog = kernelLogLines();
         List<String> lines = new ArrayList<>();
         if (withheld) {
@@ -64,14 +64,14 @@ public record ProgramReport(String name, ProgramJudgement judged) {
             lines.addAll(excerpt(output));
             kernelLog.stream().limit(LOG_LINES_SHOWN).forEach(lines::add);
         }
-        if (judged.run().failures().stream().anyMatch(failure -> failure.kind() == Failure.Kind.LEAK)) {
+        if (judgement.run().failures().stream().anyMatch(failure -> failure.kind() == Failure.Kind.LEAK)) {
             lines.add("  A mount, cgroup or file in /dev that each run leaves behind is a leak too.");
         }
         if (file != null) {
             lines.add("  complete output: " + file);
         }
         lines.addAll(describeBase());
-        lines.addAll(Wrap.words("  ", "checked: " + judged.run().checked()));
+        lines.addAll(Wrap.words("  ", "checked: " + judgement.run().descriptionOfChecks()));
         return lines;
     }
 
@@ -81,17 +81,17 @@ public record ProgramReport(String name, ProgramJudgement judged) {
     }
 
     private boolean hasLongOutput() {
-        return Math.max(outputLines(judged.run()).size(), differingOutputOfBase().size()) > OUTPUT_LINES_SHOWN;
+        return Math.max(outputLines(judgement.run()).size(), differingOutputOfBase().size()) > OUTPUT_LINES_SHOWN;
     }
 
     /** How the program ended on the base, and its output there if that differs. */
     public List<String> describeBase() {
-        Execution onBase = judged.onBase();
+        Execution onBase = judgement.onBase();
         if (onBase == null) {
             return List.of();
         }
         String heading = "  base: " + TestOutput.summaryOf(onBase);
-        if (onBase.output().equals(judged.run().output())) {
+        if (onBase.output().equals(judgement.run().output())) {
             return List.of(heading);
         }
         if (onBase.output().isEmpty()) {
@@ -109,11 +109,11 @@ public record ProgramReport(String name, ProgramJudgement judged) {
      * since its output may then reveal a security bug.
      */
     private List<String> differingOutputOfBase() {
-        Execution onBase = judged.onBase();
+        Execution onBase = judgement.onBase();
         if (onBase == null || !onBase.failures().isEmpty()) {
             return List.of();
         }
-        return onBase.output().equals(judged.run().output()) ? List.of() : outputLines(onBase);
+        return onBase.output().equals(judgement.run().output()) ? List.of() : outputLines(onBase);
     }
 
     /** The lines of some output, as a report quotes them. */
@@ -177,9 +177,9 @@ public record ProgramReport(String name, ProgramJudgement judged) {
 
     /** The whole output, the kernel log, the kernel's failures, and the output on the base if that differs. */
     public String completeOutput() {
-        List<String> lines = new ArrayList<>(outputLines(judged.run()));
+        List<String> lines = new ArrayList<>(outputLines(judgement.run()));
         lines.addAll(kernelLogLines());
-        judged.run().failures().forEach(failure -> lines.add(failure.text() + "\n" + failure.detail()));
+        judgement.run().failures().forEach(failure -> lines.add(failure.text() + "\n" + failure.detail()));
         differingOutputOfBase().forEach(line -> lines.add("  base: " + line));
         return String.join("\n", lines) + "\n";
     }
@@ -194,11 +194,11 @@ public record ProgramReport(String name, ProgramJudgement judged) {
     }
 
     private List<String> kernelLogLines() {
-        return judged.run().log().lines().map(line -> "  kernel: " + line).toList();
+        return judgement.run().log().lines().map(line -> "  kernel: " + line).toList();
     }
 
     /** Whether one of the problems may be a security bug, so that the output must stay private. */
     public boolean withholdsAny() {
-        return judged.problems().stream().anyMatch(judged::mustWithhold);
+        return judgement.problems().stream().anyMatch(judgement::mustWithhold);
     }
 }

@@ -36,7 +36,7 @@ public final class Redaction {
 
         public boolean withholds(Finding finding) {
             return this == BUG_OF_BASE
-                    || (this == SAME_FAILURE && finding.failure().sensitive());
+                    || (this == SAME_FAILURE && finding.failure().mayBeSecurityBug());
         }
     }
 
@@ -61,7 +61,7 @@ public final class Redaction {
      * The name of a failure of the base: its signature, which lists the calls that it needs, or if it is withheld only
      * its title.
      */
-    public static String name(Finding ofBase) {
+    public static String publishableName(Finding ofBase) {
         return withholds(ofBase) ? ofBase.failure().title() : ofBase.signature().toString();
     }
 
@@ -72,7 +72,7 @@ public final class Redaction {
      *
      * @param ofBase the failures that only the base has shown
      */
-    public static List<Transition> transitions(List<Transition> transitions, List<Finding> ofBase) {
+    public static List<Transition> publishableTransitions(List<Transition> transitions, List<Finding> ofBase) {
         boolean fixesWithheldBug = ofBase.stream().anyMatch(finding -> withholds(finding));
         return transitions.stream()
                 .filter(transition -> transition.result() != Transition.Result.FAILED_PRIVATELY)

@@ -36,6 +36,6 @@ public final class ReplayNotes {
             }
         }
         skippedByReason.forEach((reason, names) ->
-                summary.detail(Topic.REPLAYED, "SKIP " + names.size() + " (" + reason + "): " + String.join(", ", names)));
+                summary.detailNote(Topic.REPLAYED, "SKIP " + names.size() + " (" + reason + "): " + String.join(", ", names)));
     }
 }

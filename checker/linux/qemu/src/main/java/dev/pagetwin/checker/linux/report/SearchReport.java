@@ -34,22 +34,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * them with the <em>base</em>, the kernel without the patch.
  *
  * @param corpus the transitions that the search has made, and the totals of its coverage and counters
- * @param rows for each strategy, such as races or random programs, how many tests it has run and at what cost
+ * @param strategyRows for each strategy, such as races or random programs, how many tests it has run and at what cost
  * @param starts the start states that the search was given
- * @param depth for {@code linux explore}, which tries every sequence of calls, the length of these sequences; 0 for
+ * @param exploreDepth for {@code linux explore}, which tries every sequence of calls, the length of these sequences; 0 for
  *     {@code linux check}, which searches within a budget
  * @param comparison the confirmed differences from the base; null if a failure or an interrupt has ended the search
- * @param allKnown whether the base or a list of known bugs has every failure of the search
- * @param ofBase the failures that only the base has shown
+ * @param areAllFailuresKnown whether the base or a list of known bugs has every failure of the search
+ * @param failuresOfBase the failures that only the base has shown
  */
 public record SearchReport(
         Corpus corpus,
-        List<Row> rows,
+        List<Row> strategyRows,
         List<StartState> starts,
-        int depth,
+        int exploreDepth,
         @Nullable Comparison comparison,
-        boolean allKnown,
-        List<Finding> ofBase) {
+        boolean areAllFailuresKnown,
+        List<Finding> failuresOfBase) {
     /**
      * A behaviour change, that is a difference from the base that the specification allows, which the report shows.
      *
@@ -78,20 +78,20 @@ public record SearchReport(
         boolean wasCompared = confirmedDifferences != null && corpus.kernels().hasBase();
         List<ReportedChange> changesOrNull = wasCompared ? changes : null;
         // The JSON is made late, when the patch that causes each change is known.
-        Supplier<Record> json = () -> SearchJson.of(rows, transitions, stateCount, changesOrNull);
+        Supplier<Record> json = () -> SearchJson.of(strategyRows, transitions, stateCount, changesOrNull);
         // The data for the HTML report's tables of states and calls. Redaction keeps transitions that may show a
         // security bug of the base out of these tables.
         Supplier<Record> matrix = () -> Matrix.of(
-                Redaction.transitions(transitions, ofBase),
+                Redaction.publishableTransitions(transitions, failuresOfBase),
                 confirmedDifferences == null ? List.of() : confirmedDifferences.changes());
         summary.addSearch(
-                new KernelReport.Searched(extent(), json, matrix),
+                new KernelReport.SearchDescription(extent(), json, matrix),
                 corpus.total().statistics());
     }
 
     /** Says how many tests each strategy has run, such as {@code 900 transitions, 80 schedules}. */
     private String extent() {
-        return rows.stream()
+        return strategyRows.stream()
                 .filter(row -> row.run() > 0)
                 .map(row -> Phrases.count(row.run(), row.strategy().unit()))
                 .collect(Collectors.joining(", "));
@@ -100,12 +100,12 @@ public record SearchReport(
     /** Adds the table of how many tests each strategy has run, of how many possible, and at what cost. */
     private void describeStrategies(KernelSummary summary) {
         String format = "%-15s %9s %-17s%14s %9s";
-        summary.line(Topic.TESTED, format.formatted("strategy", "run", "", "possible", "steps"));
-        for (Row row : rows) {
+        summary.note(Topic.TESTED, format.formatted("strategy", "run", "", "possible", "steps"));
+        for (Row row : strategyRows) {
             // The number of possible tests is an estimate, or 0 if there is no bound. Only a finished explore knows the
             // exact number, since it has run every directed test (transition).
             long possible = isExhaustive() && row.strategy() == Strategy.DIRECTED ? row.run() : row.possible();
-            summary.line(
+            summary.note(
                     Topic.TESTED,
                     format.formatted(
                             row.strategy(),
@@ -122,11 +122,11 @@ public record SearchReport(
         Set<StartState> usedStarts = transitions.stream()
                 .map(transition -> transition.from().start())
                 .collect(Collectors.toSet());
-        summary.line(
+        summary.note(
                 Topic.TESTED,
                 Phrases.count(stateCount, "state")
                         + " from " + Phrases.count(usedStarts.size(), "start state")
-                        + (isExhaustive() ? "; every call, to depth " + depth : "")
+                        + (isExhaustive() ? "; every call, to depth " + exploreDepth : "")
                         + (hasRun(Strategy.RACES) ? "; raced in " + Phrases.count(corpus.racedStateCount(), "state") : ""));
         // The note calls the start states covering, since together they contain every valid pair of values.
         noteLeftOut(
@@ -140,9 +140,9 @@ public record SearchReport(
         if (isExplore()) {
             // explore never tries races. In a sequence, only the last call can be any call. The calls before it are
             // limited to calls that build a state.
-            summary.line(
+            summary.note(
                     Topic.LEFT_OUT,
-                    "races" + (depth > 1 ? "; before the last call, all but those that build states" : ""));
+                    "races" + (exploreDepth > 1 ? "; before the last call, all but those that build states" : ""));
         }
         noteLeftOut(
                 summary, countWithResult(transitions, Result.MISSED_PATCH), "read-backs after calls that did not run the patch");
@@ -165,7 +165,7 @@ public record SearchReport(
         long paths = countPaths(patchTransitions.stream());
         long comparedPaths =
                 countPaths(patchTransitions.stream().filter(transition -> transition.result() == Result.COMPARED));
-        summary.line(
+        summary.note(
                 Topic.TESTED,
                 Phrases.count(patchTransitions.size(), "transition") + " ran the patch, on "
                         + Phrases.count(paths, "path") + "; " + withCommas(countWithResult(patchTransitions, Result.COMPARED))
@@ -178,7 +178,7 @@ public record SearchReport(
         long branches =
                 outcomes.stream().map(Trace.Branch::instruction).distinct().count();
         if (branches > 0) {
-            summary.detail(
+            summary.detailNote(
                     Topic.SEARCHED,
                     "changed branches that ran: " + branches + "; both ways: " + (outcomes.size() - branches));
         }
@@ -188,7 +188,7 @@ public record SearchReport(
     private void describeFollowUps(KernelSummary summary) {
         DifferingStates differingStates = corpus.differingStates();
         if (differingStates.chainCount() > 0) {
-            summary.line(
+            summary.note(
                     Topic.FOLLOWED,
                     Phrases.count(differingStates.followed(), "state") + " that seemed to differ from the base, by "
                             + ChangeText.describeChains(differingStates.chainCount(), differingStates.longestChain()));
@@ -202,15 +202,15 @@ public record SearchReport(
         if (failed > 0) {
             // The note reads, for example, "bugs of the base ended 3 transitions".
             String knownBugs = corpus.kernels().hasBase() ? "bugs of the base" : "known bugs";
-            String whose = allKnown ? knownBugs : "the failures above";
-            summary.background(
-                    allKnown ? Topic.KNOWN : Topic.FAILED, whose + " ended " + Phrases.count(failed, "transition"));
+            String whose = areAllFailuresKnown ? knownBugs : "the failures above";
+            summary.backgroundNote(
+                    areAllFailuresKnown ? Topic.KNOWN : Topic.FAILED, whose + " ended " + Phrases.count(failed, "transition"));
         }
         noteLeftOut(summary, withheld, "failed transitions in the HTML report, since they may show a security bug");
     }
 
     private boolean hasRun(Strategy strategy) {
-        return rows.stream().anyMatch(row -> row.strategy() == strategy);
+        return strategyRows.stream().anyMatch(row -> row.strategy() == strategy);
     }
 
     /** The number of different paths through the changed code that these transitions took. */
@@ -235,11 +235,11 @@ public record SearchReport(
                         Counter.ON_TWO_CPUS,
                         Counter.IN_FLUSH)
                 .forEach(counter ->
-                        summary.detail(Topic.SEARCHED, counter.label() + ": " + withCommas(counts.get(counter))));
+                        summary.detailNote(Topic.SEARCHED, counter.label() + ": " + withCommas(counts.get(counter))));
         boolean couldRaceOnTwoCpus =
                 hasRun(Strategy.RACES) && corpus.kernels().features().has(Feature.TWO_CPUS);
         if (!isExplore() && isFinished() && couldRaceOnTwoCpus && counts.get(Counter.ON_TWO_CPUS) == 0) {
-            summary.background(Topic.SKIPPED, Feature.TWO_CPUS + ": not reached within the budget");
+            summary.backgroundNote(Topic.SKIPPED, Feature.TWO_CPUS + ": not reached within the budget");
         }
     }
 
@@ -247,7 +247,7 @@ public record SearchReport(
     private void describeComparison(KernelSummary summary, List<Transition> transitions) {
         Comparison confirmedDifferences = comparison;
         if (confirmedDifferences == null) {
-            summary.line(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
+            summary.note(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
         } else if (corpus.kernels().hasBase()) {
             int timingDependent = confirmedDifferences.noisyTransitions();
             // A failure is kept private if it may be a security bug.
@@ -266,7 +266,7 @@ public record SearchReport(
     /** Notes in the complete report how many things of a category were not tested, if any. */
     private static void noteLeftOut(KernelSummary summary, long count, String category) {
         if (count > 0) {
-            summary.detail(Topic.LEFT_OUT, category + ": " + withCommas(count));
+            summary.detailNote(Topic.LEFT_OUT, category + ": " + withCommas(count));
         }
     }
 
@@ -286,7 +286,7 @@ public record SearchReport(
     }
 
     private boolean isExplore() {
-        return depth > 0;
+        return exploreDepth > 0;
     }
 
     /** Whether this is a finished {@code explore}, which has made every call up to its depth. */

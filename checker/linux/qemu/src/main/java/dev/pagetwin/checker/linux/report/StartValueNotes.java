@@ -29,10 +29,10 @@ final class StartValueNotes {
             transition.from().start().values().forEach(unreached::remove);
         }
         if (!unreached.isEmpty() && !transitions.isEmpty()) {
-            summary.background(
+            summary.backgroundNote(
                     Topic.SKIPPED,
                     Phrases.count(unreached.size(), "value") + " of start states: not reached within the budget");
-            summary.detail(Topic.LEFT_OUT, names(unreached));
+            summary.detailNote(Topic.LEFT_OUT, names(unreached));
         }
     }
 
@@ -54,7 +54,7 @@ final class StartValueNotes {
         }
         unconfirmed.removeAll(confirmed);
         if (!unconfirmed.isEmpty()) {
-            summary.detail(
+            summary.detailNote(
                     Topic.SKIPPED, names(unconfirmed) + ": did not arise in the start states that were observed");
         }
     }

@@ -40,7 +40,7 @@ public record ChangeResults(KernelRun run, Policy policy) {
         for (Change change : changes) {
             Finding cex = change.counterexample();
             String name = FailureReporter.baseFileName(cex);
-            if (run.summary().isNewChange(name, change.signature())) {
+            if (run.summary().recordChangeIfNew(name, change.signature())) {
                 Supplier<String> culprit = policy.findCulprit.apply(change);
                 BehaviourChange evidence =
                         new BehaviourChange(name, ChangeText.headline(change), change.signature(), policy.failsOnChange);

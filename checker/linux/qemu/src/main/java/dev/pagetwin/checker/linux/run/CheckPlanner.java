@@ -63,13 +63,13 @@ record CheckPlanner(
             boolean isRunDecided =
                     driver.runEarlySearch(indexing.earlySearchSteps(), early.corpus(), early.scheduler(), early.engine());
             if (isRunDecided) {
-                run.summary().detail(Topic.SEARCHED, "without the base's index");
+                run.summary().detailNote(Topic.SEARCHED, "without the base's index");
                 return early;
             }
             early.engine().close();
             String earlySteps = Phrases.count(indexing.earlySearchSteps(), "step");
             run.summary()
-                    .detail(
+                    .detailNote(
                             Topic.SEARCHED,
                             "with the base's index, after " + earlySteps + " without it, which are not counted");
         }

@@ -76,7 +76,7 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         } catch (GuestException e) {
             TestResult guestError = VerdictTable.judge(
                     new GuestError(name, e, run.context().stop().shouldStop()));
-            run.summary().show(guestError.withDetail(String.join("\n", ProgramReport.excerpt(progressOnTested.output()))));
+            run.summary().addWithDetails(guestError.withDetail(String.join("\n", ProgramReport.excerpt(progressOnTested.output()))));
         }
     }
 
@@ -101,12 +101,12 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         tests.forEach(summary::add);
         ProgramReport report = new ProgramReport(name, judgement);
         String ownDetail = last.detail().isEmpty() ? "" : last.detail() + "\n";
-        summary.show(last.withDetail(ownDetail + String.join("\n", report.detail(writeOutput(report, run)))));
-        summary.addRulesForReview(judgement.run().forReview());
+        summary.addWithDetails(last.withDetail(ownDetail + String.join("\n", report.detail(writeOutput(report, run)))));
+        summary.addRulesForReview(judgement.run().rulesForReview());
         for (ProgramJudgement.Problem problem : judgement.problems()) {
             if (problem.blame() == ProgramJudgement.Blame.KNOWN) {
-                summary.line(Topic.KNOWN, name + ": " + judgement.publicText(problem));
-                summary.caveat(name + " fails on the base too");
+                summary.note(Topic.KNOWN, name + ": " + judgement.publicText(problem));
+                summary.addCaveat(name + " fails on the base too");
             }
         }
     }

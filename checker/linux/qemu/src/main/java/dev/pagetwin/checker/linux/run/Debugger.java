@@ -80,14 +80,14 @@ public final class Debugger {
 
     /** Says in the summary that the kernel log is not shown, because it may reveal a security bug. */
     void noteThatLogIsWithheld() {
-        run.summary().line(Topic.SKIPPED, "the kernel log of a possible security bug");
+        run.summary().note(Topic.SKIPPED, "the kernel log of a possible security bug");
     }
 
     /** Runs programs, and returns the kernel log of the last program. */
     Recording record(List<Program> programs) {
         Recorder logRecorder = recorder();
         if (!logRecorder.readsLog()) {
-            run.summary().line(Topic.SKIPPED, "the kernel log: found no prb_reserve and prb_commit in kallsyms");
+            run.summary().note(Topic.SKIPPED, "the kernel log: found no prb_reserve and prb_commit in kallsyms");
         }
         return logRecorder.record(programs);
     }

@@ -66,6 +66,6 @@ record FixedFailures(KernelRun run) {
     /** Whether the patched kernel has shown this failure of the base earlier in the run, or shows it now. */
     private boolean failsOnPatchedKernel(Finding baseFailure) {
         return run.reportedBugs().stream().anyMatch(bug -> bug.finding().failure().sameAs(baseFailure.failure()))
-                || baseFailure.repeatedOn(run.runner()) != null;
+                || baseFailure.reproduceOn(run.runner()) != null;
     }
 }

@@ -113,7 +113,7 @@ public final class KernelBoot {
         summary.add(regression);
         newErrors.stream()
                 .filter(ExecutorError::isMissingFile)
-                .forEach(error -> summary.line(
+                .forEach(error -> summary.note(
                         Topic.SKIPPED, "the executor's " + error.request() + ": only the base has that file"));
         return context.fails(VerdictTable.judge(regression));
     }
@@ -127,10 +127,10 @@ public final class KernelBoot {
             String expected = error.equals("ENOENT") ? "a file that it has" : "a value that it takes";
             throw new BadInput("--set " + setting + ": the kernel returns " + error + ", expected " + expected);
         });
-        vm.host().versions().lines().forEach(line -> summary.detail(Topic.TOOLS, line));
+        vm.host().versions().lines().forEach(line -> summary.detailNote(Topic.TOOLS, line));
         String whyNoSnapshots = runner.vm().slowBecause();
         if (whyNoSnapshots != null) {
-            summary.line(Topic.NOTE, "each return to the initial state costs a boot: " + whyNoSnapshots);
+            summary.note(Topic.NOTE, "each return to the initial state costs a boot: " + whyNoSnapshots);
         }
     }
 
@@ -184,7 +184,7 @@ public final class KernelBoot {
         List<Path> files = StockBaselines.unfixedIn(release, target.knownFailureFiles());
         String names =
                 files.stream().map(file -> String.valueOf(file.getFileName())).collect(Collectors.joining(", "));
-        summary.line(Topic.BASELINE, LinuxCounterexamples.DIRECTORY + "/known/" + names + "; --baseline replaces it");
+        summary.note(Topic.BASELINE, LinuxCounterexamples.DIRECTORY + "/known/" + names + "; --baseline replaces it");
         return files;
     }
 
@@ -212,7 +212,7 @@ public final class KernelBoot {
         if (MemoryOptions.anyIn(vm)) {
             // Go to the state after the boot, with the default setup.
             runner.reset(Call.of(CallType.SETUP));
-            summary.line(Topic.GUEST, String.join(", ", MemoryOptions.inForce(runner.vm())));
+            summary.note(Topic.GUEST, String.join(", ", MemoryOptions.inForce(runner.vm())));
         }
     }
 }

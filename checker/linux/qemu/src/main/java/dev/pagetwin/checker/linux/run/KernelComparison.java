@@ -67,24 +67,24 @@ public final class KernelComparison implements OpenKernel {
                 List<ColumnResult> resultsOfTest = columnResults.stream()
                         .filter(column -> column.isOfTest(test))
                         .toList();
-                summary.show(LitmusVerdicts.judge(new JointOutcomes(table, resultsOfTest)));
+                summary.addWithDetails(LitmusVerdicts.judge(new JointOutcomes(table, resultsOfTest)));
             }
         });
 
         // The results and notes of the single columns follow the tables.
         kernelSummaries.forEach(summary::addKernel);
-        designResult.tests().forEach(summary::show);
+        designResult.tests().forEach(summary::addWithDetails);
         if (!designResult.summary().isEmpty()) {
-            summary.line(Topic.NOTE, String.join(" ", designResult.summary()));
+            summary.note(Topic.NOTE, String.join(" ", designResult.summary()));
         }
         if (!designResult.conclusion().isEmpty()) {
-            summary.caveat("on the model, " + designResult.conclusion());
+            summary.addCaveat("on the model, " + designResult.conclusion());
         }
         // A gap is an outcome that a real kernel shows, and the model does not.
         if (tables.values().stream().anyMatch(JointTable::hasGaps)) {
-            summary.caveat("pagetwin's model has a gap");
+            summary.addCaveat("pagetwin's model has a gap");
         }
-        return summary.report(summary.tests(), context, UserTests.PASSED).brief();
+        return summary.report(summary.tests(), context, UserTests.PASSED).resultWithMajorNotes();
     }
 
     /** Runs the tests on one kernel, and adds its column to their tables. */

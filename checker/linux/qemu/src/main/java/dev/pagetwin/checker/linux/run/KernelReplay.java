@@ -66,7 +66,7 @@ public final class KernelReplay {
             context.progress().at("replaying", i, inputs.size());
             baseFailures.addAll(replayInput(inputs.get(i), noFunctionalChange, debugger));
         }
-        summary.addRulesForReview(runner.forReview());
+        summary.addRulesForReview(runner.rulesForReview());
         new FixedFailures(run).report(baseFailures);
     }
 
@@ -124,7 +124,7 @@ public final class KernelReplay {
      */
     private String listingUnlessSensitive(KernelInput input, List<Finding> baseFailures, Debugger debugger) {
         Failure recorded = input.recordedFailure();
-        boolean recordsSensitiveFailure = base == null && recorded != null && recorded.sensitive();
+        boolean recordsSensitiveFailure = base == null && recorded != null && recorded.mayBeSecurityBug();
         if (recordsSensitiveFailure || baseFailures.stream().anyMatch(finding -> Redaction.withholds(finding))) {
             debugger.noteThatLogIsWithheld();
             return "";

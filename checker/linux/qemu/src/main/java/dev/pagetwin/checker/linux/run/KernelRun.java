@@ -88,7 +88,7 @@ public record KernelRun(
             TestResult test = new FailurePages(this).withPageStates(failureReporter().resultWithCounterexample(bug), bug);
             boolean withheld = failureReporter().forBug(bug).isWithheld(bug.finding());
             if (!bug.attempts().isEmpty()) {
-                summary.detail(Topic.TRIAGE, TriageLog.text(test.name(), bug.attempts(), withheld));
+                summary.detailNote(Topic.TRIAGE, TriageLog.text(test.name(), bug.attempts(), withheld));
             }
             // For a possible security bug, even the name of the strategy would hint at the trigger.
             addBugResult(bug, withheld ? test : test.withDetail(test.detail().stripTrailing() + "\nFound by: " + strategy));

@@ -173,8 +173,8 @@ public final class KernelSearch {
             if (!chosen.contains(strategy)) {
                 // The directed strategy runs even if it was not chosen, when a chosen strategy needs its transitions.
                 String remark = SearchPlan.isRunInCheck(strategy, chosen) ? "; it only finds calls for the others" : "";
-                run.summary().line(Topic.SKIPPED, strategy + ", because of --strategy" + remark);
-                run.summary().caveat("only some strategies ran");
+                run.summary().note(Topic.SKIPPED, strategy + ", because of --strategy" + remark);
+                run.summary().addCaveat("only some strategies ran");
             }
         }
     }
@@ -217,13 +217,13 @@ public final class KernelSearch {
         Corpus corpus = search.corpus();
         if (search.engine() instanceof Journal journal) {
             run.summary()
-                    .line(
+                    .note(
                             Topic.RESUMED,
                             Phrases.count(journal.reusedSteps(), "step") + " were saved for these kernels and this seed");
         }
 
-        run.summary().detail(Topic.SEARCHED, "seed " + seed);
-        run.target().search().rerunInstructions().forEach(line -> run.summary().detail(Topic.RERUN, line));
+        run.summary().detailNote(Topic.SEARCHED, "seed " + seed);
+        run.target().search().rerunInstructions().forEach(line -> run.summary().detailNote(Topic.RERUN, line));
 
         ReplayNotes.addReplayed(run.summary(), corpus.total().replayed());
         GuestLimitNotes.reportMissingFeatures(run.summary(), run.features());

@@ -61,7 +61,7 @@ public record KernelShrink(KernelRun run) {
                     /* looksKnown= */ smaller -> false);
         }
         if (hasBase) {
-            run.summary().line(Topic.BASE, describeBase(judgement));
+            run.summary().note(Topic.BASE, describeBase(judgement));
         }
         writeShrunk(original, shrunk, judgement, file);
     }
@@ -92,7 +92,7 @@ public record KernelShrink(KernelRun run) {
                 failures.write(shrunk, output));
         run.summary().add(evidence);
         if (evidence.written()) {
-            run.summary().line(Topic.SHRUNK, evidence.message());
+            run.summary().note(Topic.SHRUNK, evidence.message());
             run.summary().reportFile(output, failures.isWithheld(shrunk));
         }
     }

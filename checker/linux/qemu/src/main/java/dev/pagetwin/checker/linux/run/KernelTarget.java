@@ -43,7 +43,7 @@ public record KernelTarget(
     public RunResult check(UserTests tests, RunContext context) {
         Consumer<KernelRun> command =
                 run -> tests.runThenSearch(run, /* treeContext= */ null, () -> new KernelSearch(run).check(/* tree= */ null));
-        return runInNewGuests(context, command, /* passMessage= */ "").written(context, verbose);
+        return runInNewGuests(context, command, /* passMessage= */ "").writeFileAndSummarise(context, verbose);
     }
 
     @Override
@@ -57,7 +57,7 @@ public record KernelTarget(
                                 context,
                                 run -> tests.run(run, /* treeContext= */ null, /* progressShare= */ 1),
                                 UserTests.PASSED)
-                        .brief();
+                        .resultWithMajorNotes();
             }
 
             @Override
@@ -71,7 +71,7 @@ public record KernelTarget(
     public RunResult explore(ExploreRequest request, RunContext context) {
 
         Consumer<KernelRun> command = run -> new KernelSearch(run).explore(request, ChangeResults.Policy.LENIENT);
-        return runInNewGuests(context, command, /* passMessage= */ "").written(context, verbose);
+        return runInNewGuests(context, command, /* passMessage= */ "").writeFileAndSummarise(context, verbose);
     }
 
     @Override
@@ -80,14 +80,14 @@ public record KernelTarget(
         debug.check(inputs);
         Consumer<KernelRun> command = run ->
                 new KernelReplay(run).replay(inputs, /* noFunctionalChange= */ false, new Debugger(run, debug, /* built= */ null));
-        return runInNewGuests(context, command, /* passMessage= */ "").listed();
+        return runInNewGuests(context, command, /* passMessage= */ "").resultWithAllNotes();
     }
 
     @Override
     public RunResult shrink(Path file, RunContext context) {
         KernelInput.Calls calls = KernelInputs.readCalls(file);
         return runInNewGuests(context, run -> new KernelShrink(run).shrink(calls, file), KernelShrink.SHRUNK)
-                .listed();
+                .resultWithAllNotes();
     }
 
     /** Runs a command in guests that are shut down afterwards. */

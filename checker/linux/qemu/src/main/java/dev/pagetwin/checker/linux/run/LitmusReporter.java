@@ -61,7 +61,7 @@ record LitmusReporter(
         TestResult verdict = bug == null ? verdictByOutcomes(unmetClaims) : verdictByBug(bug);
         TestResult detailed = verdict.withDetail(String.join("\n", detail(bug, skippedCases)));
         boolean attachesTable = summary.showsTables() && !triage.hasPossibleSecurityBug();
-        summary.show(attachesTable ? detailed.withOutcomes(table.forReports()) : detailed);
+        summary.addWithDetails(attachesTable ? detailed.withOutcomes(table.forReports()) : detailed);
         // A new bug ends the runs early, so after a new bug only the claims that have definitely failed are reported.
         for (TestResult claim : unmetClaims) {
             if (bug == null || claim.isNewFailure()) {
@@ -112,7 +112,7 @@ record LitmusReporter(
             lines.addAll(test().questionLines());
             lines.addAll(writePrivately(table.lines()));
         } else {
-            lines.addAll(run.summary().present(table));
+            lines.addAll(run.summary().showOrDivertTable(table));
             ClaimCheck.witnessesIn(table).forEach(witness -> lines.addAll(Wrap.words("  - ", witness)));
         }
         List<String> whatWasTested = mustHideRunCounts() ? skippedCases : report().extent(skippedCases, ineffectiveSettings());

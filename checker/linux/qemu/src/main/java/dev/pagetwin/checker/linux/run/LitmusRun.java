@@ -75,9 +75,9 @@ final class LitmusRun {
      * @param progressShare the part of the remaining progress bar that the test takes
      */
     void run(boolean exhaustive, double progressShare) {
-        runnableCases.caveats().forEach(run.summary()::caveat);
+        runnableCases.caveats().forEach(run.summary()::addCaveat);
         if (test.cases().isEmpty()) {
-            run.summary().show(VerdictTable.judge(new UnmetNeeds(test.name(), runnableCases.skipped())));
+            run.summary().addWithDetails(VerdictTable.judge(new UnmetNeeds(test.name(), runnableCases.skipped())));
             return;
         }
         int earlierResultCount = run.summary().tests().size();

@@ -42,7 +42,7 @@ final class RunningProgram {
         long startNanos = nanoTime.getAsLong();
         return new ProgramMonitor.Watcher() {
             @Override
-            public boolean goesOn(long instructions) {
+            public boolean shouldContinue(long instructions) {
                 String activity = name + ", start time " + (runIndex + 1) + ", " + instructions / 1_000_000
                         + " million instructions";
                 context.progress().at(activity, /* steps= */ 0, /* max= */ 0);
@@ -50,7 +50,7 @@ final class RunningProgram {
             }
 
             @Override
-            public void printed(String text) {
+            public void onOutput(String text) {
                 if (runIndex == 0 && showsOutput) {
                     output.append(text);
                     if (nanoTime.getAsLong() - startNanos >= DELAY_BEFORE_OUTPUT.toNanos()) {

@@ -143,7 +143,7 @@ final class SearchDriver implements Scheduler.Listener {
             return false;
         }
         OverallProgress.beginStage(context, EXTENSION_PROGRESS);
-        run.summary().detail(Topic.BUDGET, "raised, for " + reasonToExtend);
+        run.summary().detailNote(Topic.BUDGET, "raised, for " + reasonToExtend);
         return true;
     }
 

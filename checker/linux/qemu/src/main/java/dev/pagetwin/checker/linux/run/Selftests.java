@@ -101,12 +101,12 @@ public final class Selftests {
             }
             // The compiler's output starts on the second line.
             skip(program, "pagetwin cannot build it: " + lines.get(Math.min(1, lines.size() - 1)));
-            summary.caveat(program.name() + " was not built");
+            summary.addCaveat(program.name() + " was not built");
         }
     }
 
     private void skip(UserProgram program, String reason) {
-        summary.line(Topic.SKIPPED, program.name() + ": " + reason);
+        summary.note(Topic.SKIPPED, program.name() + ": " + reason);
     }
 
     private boolean compilesInBase(UserProgram program) {

@@ -107,7 +107,7 @@ final class Triage {
 
     /** Whether both kernels fail in the same way at the same call, and the tested kernel does not crash alone. */
     private static boolean isSameFailure(Failure onBase, Failure onTested) {
-        boolean onlyTestedCrashed = onTested.crashed() && !onBase.crashed();
+        boolean onlyTestedCrashed = onTested.includesCrash() && !onBase.includesCrash();
         return onBase.sameAs(onTested) && onBase.call() == onTested.call() && !onlyTestedCrashed;
     }
 

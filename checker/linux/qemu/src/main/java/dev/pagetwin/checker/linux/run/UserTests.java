@@ -118,7 +118,7 @@ public record UserTests(
         if (treeContext != null && !compiled.isEmpty()) {
             String config = Directories.text(treeContext.kernels().patched().config());
             ProgramReport.addressSpaceLimit(config)
-                    .ifPresent(note -> run.summary().line(Topic.NOTE, note));
+                    .ifPresent(note -> run.summary().note(Topic.NOTE, note));
         }
         BitSet ranOnBase = treeContext == null ? new BitSet() : treeContext.ranOnBase();
         for (int i = 0; i < compiled.size() && !run.context().stop().shouldStop(); i++) {
@@ -133,7 +133,7 @@ public record UserTests(
     public void runThenSearch(KernelRun run, @Nullable TreeContext treeContext, Runnable search) {
         run(run, treeContext, SHARE_BEFORE_SEARCH);
         if (run.target().failFast() && run.summary().tests().stream().anyMatch(run.context()::fails)) {
-            run.summary().line(Topic.SKIPPED, "the search, because of --fail-fast");
+            run.summary().note(Topic.SKIPPED, "the search, because of --fail-fast");
         } else {
             search.run();
         }

@@ -46,7 +46,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             int index = programs.indexOf(failed.program());
             boolean hasTransition = 0 <= index && index < transitions.size();
             // The corpus must learn of a possible security bug, so that no report names the transition.
-            if (hasTransition && failed.ours().stream().anyMatch(Failure::sensitive)) {
+            if (hasTransition && failed.ours().stream().anyMatch(Failure::mayBeSecurityBug)) {
                 Transition privateFailure = transitions.get(index).withResult(Transition.Result.FAILED_PRIVATELY);
                 worker.result().transitions().add(new JobResult.TestedTransition(privateFailure, Code.NONE, ""));
             }
@@ -62,17 +62,17 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             if (batch.isEmpty()) {
                 runner.reset(programs.get(i).setup());
             }
-            Outcome outcome = runner.next(programs.get(i), /* profile= */ false);
+            Outcome outcome = runner.runNext(programs.get(i), /* profile= */ false);
             outcomes.add(outcome);
             worker.result().statistics().addChecks(outcome);
             worker.reportFailures(batch, outcome, /* theirs= */ null);
-            if (!outcome.crashed()) {
+            if (!outcome.hasCrashed()) {
                 batch.add(programs.get(i));
             }
-            boolean endsBatch = outcome.crashed() || i == programs.size() - 1;
+            boolean endsBatch = outcome.hasCrashed() || i == programs.size() - 1;
             if (endsBatch && !batch.isEmpty()) {
                 // After a crash the counters are lost, so the batch has to run again to measure their growth.
-                CounterReading growth = outcome.crashed() ? runner.leakDetector(batch).quickDriftFromBoot() : runner.leakDetector(batch).quickDriftAfterFirstRound();
+                CounterReading growth = outcome.hasCrashed() ? runner.leakDetector(batch).quickDriftFromBoot() : runner.leakDetector(batch).quickDriftAfterFirstRound();
                 worker.result().statistics().addLeakCheck(growth.usage());
                 findCulprits(worker, batch, growth);
                 batch.clear();
@@ -118,13 +118,13 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
      */
     private static boolean failsAfterCalls(Worker worker, List<Program> programs) {
         List<Program> earlier = programs.subList(0, programs.size() - 1);
-        Outcome outcome = worker.tested().runner().check(earlier, programs.get(earlier.size()), Runner.LEAK_READINGS);
+        Outcome outcome = worker.tested().runner().runWithLeakCheck(earlier, programs.get(earlier.size()), Runner.LEAK_READINGS);
         // A failure with call number 0 belongs to no call.
         List<Failure> failuresAfterLastCall = outcome.failures().stream()
                 .filter(failure -> failure.call() == 0)
                 .toList();
         Outcome lateFailuresOnly = new Outcome(
-                outcome.program(), outcome.trace(), outcome.judged(), failuresAfterLastCall, /* abandoned= */ null);
+                outcome.program(), outcome.trace(), outcome.judgedCalls(), failuresAfterLastCall, /* abandoned= */ null);
         worker.reportFailures(earlier, lateFailuresOnly, /* theirs= */ null);
         return !failuresAfterLastCall.isEmpty();
     }

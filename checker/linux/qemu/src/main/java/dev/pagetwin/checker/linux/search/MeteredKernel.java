@@ -101,7 +101,7 @@ public final class MeteredKernel {
     /** Runs a prefix, and saves a snapshot if it passes. Entering the same prefix again costs only a restore. */
     public Outcome enter(Program prefix) {
         Outcome outcome = runner.pauseAfter(/* earlier= */ null, prefix);
-        boolean onlyRestored = outcome.paused() && Objects.equals(prefix, enteredPrefix);
+        boolean onlyRestored = outcome.isPaused() && Objects.equals(prefix, enteredPrefix);
         if (!onlyRestored) {
             enteredPrefix = prefix;
             // Entering is charged as two further requests to the guest, besides the run itself.
@@ -128,7 +128,7 @@ public final class MeteredKernel {
     /** Enters a prefix and, if that succeeds, runs the rest of the program from there. */
     public Outcome run(Program prefix, Program program) {
         Outcome start = enter(prefix);
-        return start.paused() ? resume(prefix, program) : start;
+        return start.isPaused() ? resume(prefix, program) : start;
     }
 
     /** Adds the work of one run in the guest, and passes its outcome to the listener. */
@@ -149,7 +149,7 @@ public final class MeteredKernel {
         Map<String, Long> countersBefore = Map.of();
         // First run: read the system's counters as they are before the call. This is a run of its own, so that reading
         // them cannot affect the call.
-        if (outcome.paused()) {
+        if (outcome.isPaused()) {
             Program withCounterReads = prefix.then(counterReads(whole, callNumber));
             boolean readsCounters = !withCounterReads.equals(prefix);
             if (readsCounters) {
@@ -160,7 +160,7 @@ public final class MeteredKernel {
             }
         }
         // Second run: go back to the snapshot, and make the call and its observations.
-        if (outcome.paused()) {
+        if (outcome.isPaused()) {
             runner.vm().restore();
             outcome = resume(prefix, whole);
         }
@@ -193,10 +193,10 @@ public final class MeteredKernel {
         if (cached != null) {
             return cached;
         }
-        if (!enter(prefix).paused()) {
+        if (!enter(prefix).isPaused()) {
             return null;
         }
-        Outcome outcome = runner.profile(program);
+        Outcome outcome = runner.resumeWithTiming(program);
         countAndReport(outcome);
         judge.accept(outcome);
         Profile profile = profileOf(call, program.calls().size(), outcome.trace());

@@ -68,7 +68,7 @@ public final class Statistics {
      * see {@link #addDetours}.
      */
     public void addChecks(Outcome outcome) {
-        outcome.monitoring().invariants().reached().forEach((name, count) -> add(CounterGroup.INVARIANT, name, count));
+        outcome.monitoring().invariants().checkCounts().forEach((name, count) -> add(CounterGroup.INVARIANT, name, count));
         add(Counter.STATES, outcome.trace().states().size());
         add(Counter.BUSY_STATES, outcome.trace().busyStates());
         MmuTrace mmu = outcome.trace().mmu();
@@ -101,11 +101,11 @@ public final class Statistics {
     /** Counts a random program, its calls that the specification has judged, and the successful calls by type. */
     public void addRandomProgram(Outcome outcome) {
         add(Counter.RANDOM_PROGRAMS, 1);
-        add(Counter.CALLS, outcome.judged());
-        if (outcome.abandoned() != null) {
-            add(CounterGroup.ABANDONED, String.valueOf(outcome.abandoned()), 1);
+        add(Counter.CALLS, outcome.judgedCalls());
+        if (outcome.whyAbandoned() != null) {
+            add(CounterGroup.ABANDONED, String.valueOf(outcome.whyAbandoned()), 1);
         }
-        for (int number = 1; number <= outcome.judged(); number++) {
+        for (int number = 1; number <= outcome.judgedCalls(); number++) {
             Call call = outcome.program().calls().get(number - 1);
             Trace.Completion completion = outcome.trace().completion(number);
             if (completion != null && completion.seen().result() >= 0) {

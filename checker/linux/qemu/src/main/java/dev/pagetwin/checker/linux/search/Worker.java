@@ -92,7 +92,7 @@ public final class Worker implements Stop {
 
     private static void forgetPreviousJob(Runner runner) {
         runner.coverage().clear();
-        runner.forReview().clear();
+        runner.rulesForReview().clear();
         runner.errorsBetweenPrograms().clear();
     }
 
@@ -100,7 +100,7 @@ public final class Worker implements Stop {
     private void addTotalsOfJob(Runner ours) {
         result.coverage().or(ours.coverage());
         // Count the rules that did not fail the program, but that ask for a review by a person.
-        ours.forReview().forEach(rule -> result.statistics().add(CounterGroup.REVIEW, rule, 1));
+        ours.rulesForReview().forEach(rule -> result.statistics().add(CounterGroup.REVIEW, rule, 1));
         // Count the errors that the executor, the test program in the guest, has had between two programs.
         ours.errorsBetweenPrograms().forEach(error -> count(CounterGroup.EXECUTOR_ERROR, error.toString(), 1));
         count(Counter.STEPS, SearchBudget.JOB_OVERHEAD + steps());
@@ -209,7 +209,7 @@ public final class Worker implements Stop {
      */
     public void checkForRegression(Outcome ours) {
         MeteredKernel theirs = base;
-        if (theirs != null && Regression.possible(ours, /* first= */ 1)) {
+        if (theirs != null && Regression.needsRunOnBase(ours, /* first= */ 1)) {
             checkForRegression(ours, theirs.runner().run(ours.program()));
         }
     }
@@ -217,9 +217,9 @@ public final class Worker implements Stop {
     /** Reports a regression, which is a call that works only on the base, if the outcomes show one. */
     public void checkForRegression(Outcome ours, Outcome theirs) {
         count(Counter.CHECKED_FOR_REGRESSIONS, 1);
-        Failure regression = Regression.between(theirs, ours);
+        Failure regression = Regression.findBetween(theirs, ours);
         if (regression != null) {
-            Finding finding = new Finding(ours.program(), regression).cut();
+            Finding finding = new Finding(ours.program(), regression).withoutCallsAfterFailure();
             result.failures().add(new JobResult.Failed(finding));
         }
     }

@@ -48,11 +48,11 @@ final class BaseHarmCheck {
      */
     void checkUntriedTimings(Finding finding, List<Attempt> log) {
         boolean isAlreadyChecked = log.stream().anyMatch(BaseHarmCheck::hasTriedAllTimings) && !stop.shouldStop();
-        if (isAlreadyChecked || !Timing.affects(finding)) {
+        if (isAlreadyChecked || !Timing.dependsOnTiming(finding)) {
             return;
         }
         if (stop.shouldStop()
-                || Timing.variants(base, finding, Timing.BUDGET)
+                || Timing.variants(base, finding, Timing.DEFAULT_BUDGET)
                         .anyMatch(variant -> stop.shouldStop() || showsSecurityBug(variant))) {
             harmfulWhenRetimed.add(finding);
         }
@@ -73,6 +73,6 @@ final class BaseHarmCheck {
         }
         // If the programs use a call that the base does not have, wrong values on the base are to be expected, and show
         // no bug.
-        return onBase.crashed() || (onBase.sensitive() && !baseBugs.lacksCallOf(base, finding));
+        return onBase.includesCrash() || (onBase.mayBeSecurityBug() && !baseBugs.lacksCallOf(base, finding));
     }
 }

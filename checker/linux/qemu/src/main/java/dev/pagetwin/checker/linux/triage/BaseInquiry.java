@@ -86,12 +86,12 @@ final class BaseInquiry {
     private Optional<Judgement> tryMoreRepetitions() {
         Failure failure = finding.failure();
         // Calls count from 1. A failure at call 0 belongs to no call of the program.
-        boolean crashedInLeakCheck = failure.crashed() && failure.call() == 0 && disputed.leakReadings() != 0;
+        boolean crashedInLeakCheck = failure.includesCrash() && failure.call() == 0 && disputed.leakReadings() != 0;
         if (!baseBugs.hasBugCovering(finding) || !crashedInLeakCheck) {
             return Optional.empty();
         }
         Failure onBase = trimmed.runOn(base, Runner.LEAK_READINGS).failure();
-        boolean crashes = onBase != null && onBase.sameAs(failure) && onBase.crashed();
+        boolean crashes = onBase != null && onBase.sameAs(failure) && onBase.includesCrash();
         boolean leaks = onBase != null && onBase.kind() == Failure.Kind.LEAK;
         sweeps.logWithoutVariants(Question.MORE_REPETITIONS, crashes || leaks ? Answer.FAILS : Answer.NOT_SHOWN);
         if (crashes) {
@@ -117,7 +117,7 @@ final class BaseInquiry {
             return Optional.of(new New(finding));
         }
         sweeps.logWithoutVariants(Question.OTHER_FAILURE, Answer.FAILS);
-        if (onBase.crashed() || DisputedFailure.accountsFor(onBase, finding.failure())) {
+        if (onBase.includesCrash() || DisputedFailure.accountsFor(onBase, finding.failure())) {
             baseBugs.noteSeenOnBase(Signature.of(onBase));
             return Optional.of(new Known(finding, Rule.BASE_FAILS_TOO));
         }
@@ -154,7 +154,7 @@ final class BaseInquiry {
 
     /** Varies the delays of the races, and which allocation is made to fail (the argument fail-nth). */
     private Optional<Judgement> tryOtherTimings() {
-        int budget = disputed.deservesExhaustiveSweeps() ? BaseSweeps.EXHAUSTIVE_BUDGET : Timing.BUDGET;
+        int budget = disputed.deservesExhaustiveSweeps() ? BaseSweeps.EXHAUSTIVE_BUDGET : Timing.DEFAULT_BUDGET;
         Stream<Finding> variants = Timing.variants(base, trimmed, budget);
         Finding retimed = sweeps.findInAll(Question.OTHER_TIMING, budget, variants, this::baseShowsRetimed);
         if (retimed == null) {
@@ -171,7 +171,7 @@ final class BaseInquiry {
      */
     private boolean baseShowsRetimed(Finding variant) {
         List<Failure> failures = variant.runOn(base, disputed.leakReadings()).allFailures();
-        timingHarmsBase |= failures.stream().anyMatch(found -> found.sensitive() && found.kind() != Failure.Kind.LEAK);
+        timingHarmsBase |= failures.stream().anyMatch(found -> found.mayBeSecurityBug() && found.kind() != Failure.Kind.LEAK);
         return disputed.containsFailure(failures, variant.failure());
     }
 
@@ -183,7 +183,7 @@ final class BaseInquiry {
         if (!disputed.isLeak()) {
             return 0;
         }
-        Stream<Finding> withOtherFailedAllocation = Timing.allocations(runner, leak);
+        Stream<Finding> withOtherFailedAllocation = Timing.allocationVariants(runner, leak);
         return withOtherFailedAllocation
                 .filter(variant -> disputed.showsAgain(runner, variant))
                 .count();
@@ -199,7 +199,7 @@ final class BaseInquiry {
         // Each disturbance runs another program first, which shifts the time and the free page frames.
         Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(trimmed));
         Finding disturbed = sweeps.findWithinBudget(
-                Question.OTHER_FRAMES, Timing.BUDGET, variants, variant -> variant.failsAlikeOn(base, disputed.leakReadings()));
+                Question.OTHER_FRAMES, Timing.DEFAULT_BUDGET, variants, variant -> variant.failsAlikeOn(base, disputed.leakReadings()));
         return disturbed == null ? Optional.empty() : confirmedOnBase(Rule.OTHER_FRAMES);
     }
 
@@ -211,7 +211,7 @@ final class BaseInquiry {
         Stream<Finding> variants = otherSetups().stream()
                 .map(setup -> new Program(setup, trimmed.program().calls()))
                 .filter(this::canRunUnchanged)
-                .map(trimmed::with);
+                .map(trimmed::withLastProgram);
         Finding other = sweeps.findInAll(
                 Question.OTHER_SETTINGS,
                 BaseSweeps.UNLIMITED_BUDGET,

@@ -78,7 +78,7 @@ final class BaseTrial {
     Judgement shrinkAndInquire(Finding repeated, List<Attempt> log) {
         Finding shrunk = shrinker.shrink(repeated, ReportingShrinker.ACCEPT_EVERY_CANDIDATE, ReportingShrinker.NONE_LOOKS_KNOWN, log);
         if (failsAlikeAndLog(shrunk, Question.SHRUNK_PROGRAM, log)) {
-            if (shrunk.failure().source().inKernel() && !runsChangedLines(shrunk)) {
+            if (shrunk.failure().source().hasKernelStack() && !runsChangedLines(shrunk)) {
                 // This failure names a kernel function, as a crash does, and the shrunk program causes it on both
                 // kernels without running any changed line. So the bug is old. The longer program has passed on the
                 // base only because its other calls hid the bug there.
@@ -99,7 +99,7 @@ final class BaseTrial {
         if (stop.shouldStop()) {
             return new Unconfirmed(finding, Reason.INTERRUPTED);
         }
-        if (baseBugs.hasBugCovering(finding) && !runsChangedLines(finding.cut())) {
+        if (baseBugs.hasBugCovering(finding) && !runsChangedLines(finding.withoutCallsAfterFailure())) {
             baseBugs.noteSeenOnBase(Signature.of(finding.failure()));
             return new Known(finding, Rule.NO_CHANGED_CODE);
         }

@@ -37,7 +37,7 @@ final class BoundedCaches {
      */
     boolean fillsBoundedCache(Finding finding) {
         Finding untimed = Timing.withoutTimedEvents(finding);
-        return slabCacheGrowth(untimed) == CacheGrowth.STOPS && untimed.repeatedOn(patched) != null;
+        return slabCacheGrowth(untimed) == CacheGrowth.STOPS && untimed.reproduceOn(patched) != null;
     }
 
     /**

@@ -69,7 +69,7 @@ public final class Bugs {
                     bug = next;
                 }
             }
-            if (failure.crashed()) {
+            if (failure.includesCrash()) {
                 // A crash that follows a wrong value was judged with it.
                 break;
             }

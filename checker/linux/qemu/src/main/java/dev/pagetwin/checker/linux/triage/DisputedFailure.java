@@ -28,7 +28,7 @@ record DisputedFailure(
 
     static DisputedFailure of(
             Runner patched, Runner base, Capabilities kernel, BaseKnowledge baseBugs, Finding finding) {
-        Finding trimmed = finding.cut();
+        Finding trimmed = finding.withoutCallsAfterFailure();
         int leakReadings = trimmed.leakReadingsNeededOn(patched);
         return new DisputedFailure(patched, base, kernel, baseBugs, finding, trimmed, leakReadings);
     }
@@ -42,7 +42,7 @@ record DisputedFailure(
      * against released kernels. So it is kept private, unless exhaustive sweeps fail to find it on the base.
      */
     boolean resemblesSecurityBugOfBase() {
-        return finding.failure().sensitive() && baseBugs.hasBugResembling(finding);
+        return finding.failure().mayBeSecurityBug() && baseBugs.hasBugResembling(finding);
     }
 
     /** Whether only exhaustive sweeps can let the failure be published, and the program is short enough for them. */
@@ -79,6 +79,6 @@ record DisputedFailure(
     static boolean accountsFor(Failure onBase, Failure withPatch) {
         return onBase.source() == withPatch.source()
                 && onBase.call() <= withPatch.call()
-                && (onBase.crashed() || !withPatch.crashed());
+                && (onBase.includesCrash() || !withPatch.includesCrash());
     }
 }

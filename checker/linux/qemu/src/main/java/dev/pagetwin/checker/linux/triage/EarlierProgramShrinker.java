@@ -24,7 +24,7 @@ final class EarlierProgramShrinker {
             return;
         }
         for (int i = current.earlierPrograms().size() - 1; i >= 0; i--) {
-            if (current.failure().crashed() && tryAloneWithSwapoff(current.earlierPrograms().get(i))) {
+            if (current.failure().includesCrash() && tryAloneWithSwapoff(current.earlierPrograms().get(i))) {
                 return;
             }
             List<Program> others = new ArrayList<>(current.earlierPrograms());

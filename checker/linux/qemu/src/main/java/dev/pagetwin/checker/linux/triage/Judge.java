@@ -129,7 +129,7 @@ public final class Judge {
         if (trial == null) {
             return baseBugs.baselineAcceptsTitle(unshrunk.failure()) ? new Known(unshrunk, Rule.BASELINE) : null;
         }
-        return unshrunk.alone().failsAlikeOn(trial.base()) ? trial.sameOnBase(unshrunk) : null;
+        return unshrunk.withoutEarlierPrograms().failsAlikeOn(trial.base()) ? trial.sameOnBase(unshrunk) : null;
     }
 
     /**
@@ -140,7 +140,7 @@ public final class Judge {
     public boolean isOnlyFillingCache(Finding unshrunk) {
         return unshrunk.failure().kind() == Failure.Kind.LEAK
                 && LeakCounter.holdsCaches(unshrunk.failure().subject())
-                && unshrunk.repeatedOn(patched) == null;
+                && unshrunk.reproduceOn(patched) == null;
     }
 
     /** Confirms a failure, shrinks it if asked to, and compares the two kernels on the result. */
@@ -191,11 +191,11 @@ public final class Judge {
      * repeated finding, or null if the failure does not repeat.
      */
     private @Nullable Finding tryToRepeat(Finding unshrunk) {
-        Finding alone = unshrunk.alone().repeatedOn(patched);
+        Finding alone = unshrunk.withoutEarlierPrograms().reproduceOn(patched);
         if (alone != null || unshrunk.earlier().isEmpty()) {
             return alone;
         }
-        return unshrunk.repeatedOn(patched);
+        return unshrunk.reproduceOn(patched);
     }
 
     private Judgement judgeUnrepeatable(Finding unshrunk) {

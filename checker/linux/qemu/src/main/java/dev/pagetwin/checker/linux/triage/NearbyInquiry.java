@@ -54,7 +54,7 @@ final class NearbyInquiry {
         }
         // Nearby programs keep the timing that fails on the patched kernel, and the base may need another timing. So
         // the sweep rules out a bug of the base only if the programs have no race and no fail-nth.
-        boolean dependsOnTiming = Timing.affects(disputed.trimmed());
+        boolean dependsOnTiming = Timing.dependsOnTiming(disputed.trimmed());
         boolean mayBeOldBug = sweeps.wasCutShort(Question.NEARBY_PROGRAMS) || dependsOnTiming;
         if (mayBeOldBug && baseHasCrashedWithSameTitle()) {
             return new Unconfirmed(finding, Reason.NEW_PATH_TO_KNOWN_CRASH);
@@ -85,7 +85,7 @@ final class NearbyInquiry {
     private Stream<Finding> nearbyVariants() {
         Finding trimmed = disputed.trimmed();
         List<Call> suspects = disputed.baseBugs().exampleCalls(disputed.finding().failure());
-        return NearbyPrograms.of(trimmed.program(), suspects, disputed.kernel()).map(trimmed::with);
+        return NearbyPrograms.of(trimmed.program(), suspects, disputed.kernel()).map(trimmed::withLastProgram);
     }
 
     private boolean baseHasBugIn(Finding variant) {
@@ -94,7 +94,7 @@ final class NearbyInquiry {
 
     private boolean baseHasCrashedWithSameTitle() {
         Finding finding = disputed.finding();
-        return disputed.baseBugs().wasSeenOnBase(finding) && finding.failure().source().inKernel();
+        return disputed.baseBugs().wasSeenOnBase(finding) && finding.failure().source().hasKernelStack();
     }
 
     private boolean baseFailsNearbyWhenRetimed() {
@@ -109,7 +109,7 @@ final class NearbyInquiry {
      * it to be a different bug.
      */
     private boolean baseHasBugWhenRetimed(Finding nearby) {
-        return Timing.nearest(disputed.base(), nearby).stream().anyMatch(this::baseHasBugIn)
+        return Timing.nearestVariants(disputed.base(), nearby).stream().anyMatch(this::baseHasBugIn)
                 && !sameBugCheck.failsOnBase(nearby.program());
     }
 
@@ -123,7 +123,7 @@ final class NearbyInquiry {
         if (!disputed.resemblesSecurityBugOfBase()) {
             return true;
         }
-        boolean timingIsRuledOut = !Timing.affects(disputed.trimmed()) || timingSweepsWereExhaustive();
+        boolean timingIsRuledOut = !Timing.dependsOnTiming(disputed.trimmed()) || timingSweepsWereExhaustive();
         return timingIsRuledOut && !sweeps.wasCutShort(Question.NEARBY_PROGRAMS);
     }
 

@@ -28,7 +28,7 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
 
     /** The first regression in a program, or null. */
     public @Nullable Finding findRegression(List<Program> earlier, Program program) {
-        return Finding.regression(tested, base, earlier, program);
+        return Finding.findRegression(tested, base, earlier, program);
     }
 
     /**
@@ -83,6 +83,6 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
         Outcome outcome = base.run(variant.earlier(), variant.program(), /* profile= */ false);
         Failure failure = outcome.failure();
         boolean failsAlike = failure != null && failure.sameAs(variant.failure());
-        return Noise.Sighting.of(failsAlike || Regression.shownBy(outcome, variant.failure()));
+        return Noise.Sighting.of(failsAlike || Regression.isShownBy(outcome, variant.failure()));
     }
 }

@@ -51,7 +51,7 @@ final class SameBugCheck {
      * and so is stronger evidence. For a crash it is enough if the base needs most of those steps.
      */
     private boolean baseFailsForSameReason(Program nearby) {
-        if (!failsOnBase(nearby) || !disputed.patchAddsNoLeak(trimmed.with(nearby)) || !repeatsOnBase(nearby)) {
+        if (!failsOnBase(nearby) || !disputed.patchAddsNoLeak(trimmed.withLastProgram(nearby)) || !repeatsOnBase(nearby)) {
             return false;
         }
         List<Step> steps = trimmed.program().steps();
@@ -65,13 +65,13 @@ final class SameBugCheck {
         }
         boolean baseNeedsMostSteps = 2 * neededOnlyWithPatch < steps.size();
         boolean baseNeedsAllSteps = neededOnlyWithPatch == 0;
-        boolean isCrash = failure.source().inKernel();
+        boolean isCrash = failure.source().hasKernelStack();
         return isCrash ? baseNeedsMostSteps : baseNeedsAllSteps;
     }
 
     /** Whether the base fails on a program again, this time with the full leak check. */
     private boolean repeatsOnBase(Program program) {
-        return trimmed.with(program).repeatedOn(disputed.base()) != null;
+        return trimmed.withLastProgram(program).reproduceOn(disputed.base()) != null;
     }
 
     /** Returns a program without a step, and without the calls that are undefined once that step is gone. */
@@ -87,9 +87,9 @@ final class SameBugCheck {
     }
 
     private boolean failsOn(Runner runner, Program program) {
-        Finding variant = trimmed.with(program);
+        Finding variant = trimmed.withLastProgram(program);
         Outcome outcome = variant.runOn(runner, disputed.leakReadings());
-        return variant.in(outcome) != null;
+        return variant.findIn(outcome) != null;
     }
 
     /**
@@ -105,7 +105,7 @@ final class SameBugCheck {
         if (withPatch == null || !CORRUPTIONS.contains(failure.kind()) || hasAddedCall) {
             return false;
         }
-        Outcome outcome = trimmed.with(nearby).runOn(disputed.base(), /* leakReadings= */ 0);
+        Outcome outcome = trimmed.withLastProgram(nearby).runOn(disputed.base(), /* leakReadings= */ 0);
         Failure onBase = outcome.failure();
         boolean endedInEarlierProgram = !outcome.program().equals(nearby);
         if (onBase == null || endedInEarlierProgram || !CORRUPTIONS.contains(onBase.kind())) {

@@ -36,7 +36,7 @@ public final class Shrinker {
             Predicate<Finding> looksKnown) {
         int leakReadings = start.leakReadingsNeededOn(runner);
         Function<Finding, @Nullable Finding> runCandidate = candidate -> {
-            Finding repeated = candidate.in(candidate.runOn(runner, leakReadings));
+            Finding repeated = candidate.findIn(candidate.runOn(runner, leakReadings));
             return repeated != null && isAcceptable.test(repeated) ? repeated : null;
         };
         return shrink(new ShrinkingCase(runner, kernel, stop, start, runCandidate, looksKnown));

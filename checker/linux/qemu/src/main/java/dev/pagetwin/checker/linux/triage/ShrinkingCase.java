@@ -236,7 +236,7 @@ final class ShrinkingCase {
             int shiftedDelay = calls.get(lastRaceIndex).get(Arg.DELAY) + shift;
             int delay = Math.max(0, Math.min(Arg.DELAY.max(), shiftedDelay));
             Program shifted = candidate.program().with(lastRaceIndex, call -> call.with(Arg.DELAY, delay));
-            if (adoptIfFailing(candidate.with(shifted))) {
+            if (adoptIfFailing(candidate.withLastProgram(shifted))) {
                 return true;
             }
         }
@@ -252,7 +252,7 @@ final class ShrinkingCase {
      */
     Finding confirmSmallest() {
         for (Finding candidate : failingCandidates) {
-            Finding confirmed = isStall() ? candidate : candidate.repeatedOn(runner);
+            Finding confirmed = isStall() ? candidate : candidate.reproduceOn(runner);
             if (confirmed != null) {
                 return confirmed;
             }

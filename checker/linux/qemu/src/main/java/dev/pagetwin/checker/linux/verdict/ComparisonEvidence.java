@@ -115,9 +115,9 @@ public sealed interface ComparisonEvidence extends Evidence {
         public static ModelComparison of(ConformanceReport report, String release) {
             return new ModelComparison(
                     release,
-                    report.unlisted(),
-                    report.stale(),
-                    report.calls(),
+                    report.unexplainedTitles(),
+                    report.staleTitles(),
+                    report.comparedCalls(),
                     report.differingCalls(),
                     report.titlesByLimit().size());
         }

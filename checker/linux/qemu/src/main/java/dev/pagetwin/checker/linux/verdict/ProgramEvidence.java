@@ -72,7 +72,7 @@ public sealed interface ProgramEvidence extends Evidence {
     /** How a program has ended, apart from its problems. */
     record ProgramEnd(String test, Execution run) implements ProgramEvidence {
         public boolean reachedLimit() {
-            return !run.unfinished().isEmpty();
+            return !run.exceededLimit().isEmpty();
         }
 
         boolean passedAnyCase() {
@@ -82,7 +82,7 @@ public sealed interface ProgramEvidence extends Evidence {
         @Override
         public String message() {
             if (reachedLimit()) {
-                return "the program has used up its " + run.unfinished();
+                return "the program has used up its " + run.exceededLimit();
             }
             return run.hasEnded() ? TestOutput.summaryOf(run) : "a known failure has ended the program";
         }

@@ -145,7 +145,7 @@ class CallEffectsTest {
     private static Trace pass(String version, Program program) {
         Outcome outcome = runner(version).run(program);
         assertThat(outcome.failures()).as("%s", program).isEmpty();
-        assertThat(outcome.judged()).as("%s", program).isEqualTo(program.calls().size());
+        assertThat(outcome.judgedCalls()).as("%s", program).isEqualTo(program.calls().size());
         return outcome.trace();
     }
 

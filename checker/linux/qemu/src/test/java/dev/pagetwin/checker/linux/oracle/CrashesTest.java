@@ -50,7 +50,7 @@ class CrashesTest {
         Failure failure = find(Traces.printed("booted\n" + line + "\npc : inner+0x8/0x20\nlr : outer+0x4/0x10\n"));
         assertThat(failure.title()).isEqualTo(title);
         assertThat(failure.call()).isEqualTo(7);
-        assertThat(failure.sensitive()).isTrue();
+        assertThat(failure.mayBeSecurityBug()).isTrue();
     }
 
     @Test
@@ -79,7 +79,7 @@ class CrashesTest {
             Failure failure = find(Traces.printed(console + "later\n"));
             assertThat(failure.title()).isEqualTo("stack dump in demo");
             assertThat(failure.detail()).isEqualTo(console.strip());
-            assertThat(Failure.titled(failure.source(), failure.title())).matches(failure::sameAs);
+            assertThat(Failure.parseTitle(failure.source(), failure.title())).matches(failure::sameAs);
         }
         assertThat(find(Traces.printed(dump("BUG: demo\n", "inner"))).title()).isEqualTo("BUG: demo");
     }

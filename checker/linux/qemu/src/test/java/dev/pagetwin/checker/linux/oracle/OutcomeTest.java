@@ -18,11 +18,11 @@ class OutcomeTest {
         Map<Trace, CallJudge.Prefix> prefixes = new HashMap<>();
         Trace path = Traces.paused(Traces.paused(Traces.paused(Traces.printed(""), 0), 0), 0);
         assertThat(Outcome.judge(Program.parse("setup; mmap; mlock"), path, 4096, prefixes)
-                        .paused())
+                        .isPaused())
                 .isTrue();
         Program program = Program.parse("setup; mmap; mlock; vmlck");
         assertThat(Outcome.judge(program, Traces.paused(path, 1), 4096, prefixes)
-                        .judged())
+                        .judgedCalls())
                 .isEqualTo(3);
         assertThat(Outcome.judge(program, Traces.paused(path, 0), 4096, prefixes)
                         .failure()
@@ -60,7 +60,7 @@ class OutcomeTest {
         Outcome outcome = Outcome.judge(Program.parse(program), Traces.diedAfter(call, result), 4096, new HashMap<>());
         assertThat(
                         outcome.failure() == null
-                                ? outcome.abandoned()
+                                ? outcome.whyAbandoned()
                                 : outcome.failure().title())
                 .isEqualTo(expected);
     }

@@ -149,10 +149,10 @@ class PageTablesTest {
         PageTables tables = tables("setup; " + calls, 4096, set == null ? 0 : bits(set));
         Call read = Call.of(CallType.READ);
         List<String> reached = new ArrayList<>();
-        tables.count(read, reached::add);
-        tables.count(read.with(Arg.MM, 1), reached::add);
+        tables.countInvariantsTestedBy(read, reached::add);
+        tables.countInvariantsTestedBy(read.with(Arg.MM, 1), reached::add);
         assertThat(String.join(" ", reached)).isEqualTo(invariants);
-        assertThat(tables.explain(read, new Violation.Mismatch(Violation.Kind.LOST_DATA, 0, 0, 0, List.of())))
+        assertThat(tables.remarkOnWrongRead(read, new Violation.Mismatch(Violation.Kind.LOST_DATA, 0, 0, 0, List.of())))
                 .contains(invariants.split(" ")[0]);
     }
 

@@ -30,7 +30,7 @@ class PagingRulesTest {
 
     private static String title(Runner runner, Program program) {
         Outcome outcome = runner.run(program);
-        assertThat(outcome.abandoned()).isNull();
+        assertThat(outcome.whyAbandoned()).isNull();
         return outcome.failure() == null ? null : outcome.failure().title();
     }
 

@@ -21,7 +21,7 @@ class ProgramMonitorTest {
         assertThat(run.output()).isEqualTo("ok 1\nok 2\n");
         assertThat(run.waitStatus()).isZero();
         assertThat(run.failures()).isEmpty();
-        assertThat(run.checked()).endsWith("leak check over 1 run");
+        assertThat(run.descriptionOfChecks()).endsWith("leak check over 1 run");
     }
 
     @Test
@@ -39,12 +39,12 @@ class ProgramMonitorTest {
                 5000,
                 new ProgramMonitor.Watcher() {
                     @Override
-                    public boolean goesOn(long instructions) {
+                    public boolean shouldContinue(long instructions) {
                         return true;
                     }
 
                     @Override
-                    public void printed(String text) {
+                    public void onOutput(String text) {
                         slices.add(text);
                     }
                 });
@@ -53,7 +53,7 @@ class ProgramMonitorTest {
 
     @Test
     void stopsAtItsBudgetOrOnRequest() {
-        assertThat(run("", 500).unfinished()).isEqualTo("500 instructions");
+        assertThat(run("", 500).exceededLimit()).isEqualTo("500 instructions");
         assertThatThrownBy(() -> ProgramMonitor.run(
                         new Runner(FakeKernel.CORRECT), 0, /* leaks= */ true, 5000, done -> done == 0))
                 .hasMessage("interrupted");
@@ -80,7 +80,7 @@ class ProgramMonitorTest {
                 .contains("BreakBeforeMake", "BBM level 2");
         Execution relaxed = run("fold-in-place 3 on mmap", 5000);
         assertThat(relaxed.failures()).isEmpty();
-        assertThat(relaxed.checked()).contains("BBM level 3");
+        assertThat(relaxed.descriptionOfChecks()).contains("BBM level 3");
     }
 
     @Test
@@ -88,6 +88,6 @@ class ProgramMonitorTest {
         Execution run = run("unflushed-upgrade on mmap", 5000);
         assertThat(run.waitStatus()).isZero();
         assertThat(run.failures()).isEmpty();
-        assertThat(run.forReview()).containsExactly("BlockFlushedBeforeSet");
+        assertThat(run.rulesForReview()).containsExactly("BlockFlushedBeforeSet");
     }
 }

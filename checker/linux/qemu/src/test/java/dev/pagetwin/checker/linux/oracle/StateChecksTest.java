@@ -86,12 +86,12 @@ class StateChecksTest {
 
     @Test
     void eachInvariantCanFail() {
-        assertThat(WRONG.keySet()).hasSameElementsAs(StateChecks.CHECKED.keySet());
+        assertThat(WRONG.keySet()).hasSameElementsAs(StateChecks.PART_BY_INVARIANT.keySet());
         WRONG.forEach((name, parts) -> {
             Failure failure = check(parts).failure();
             assertThat(failure).as(name).isNotNull();
             assertThat(failure.text()).startsWith(name + " at call 3: ");
-            assertThat(Failure.titled(failure.source(), failure.title()).sameAs(failure))
+            assertThat(Failure.parseTitle(failure.source(), failure.title()).sameAs(failure))
                     .isTrue();
         });
     }
@@ -127,7 +127,7 @@ class StateChecksTest {
     @Test
     void countsOnlyInvariantsWhoseStateWasRead() {
         assertThat(check(List.of(new Slot(ENTRY, Use.SHMEM, 1, /* savedTags= */ false)))
-                        .reached())
+                        .checkCounts())
                 .containsOnlyKeys(
                         "SwapEntrySlotIsInUse",
                         "SlotInUseIsReferenced",
@@ -142,6 +142,6 @@ class StateChecksTest {
         Monitors.DECLARED.forEach(monitor -> declared.put(monitor.name(), monitor.onKernels()));
         RuleRow.ALL.forEach(rule -> declared.put(rule.name(), rule.onKernels()));
         declared.values().removeIf(check -> !check.equals(KernelCheck.PAGE_TABLES));
-        assertThat(PageTables.CHECKED).hasSameElementsAs(declared.keySet());
+        assertThat(PageTables.CHECKED_RULES).hasSameElementsAs(declared.keySet());
     }
 }

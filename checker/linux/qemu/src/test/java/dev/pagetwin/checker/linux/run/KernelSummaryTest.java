@@ -87,7 +87,7 @@ class KernelSummaryTest {
     private static RunResult concluded(RunContext context, TestResult... tests) {
         return new KernelSummary()
                 .report(List.of(tests), context, "all is well")
-                .listed();
+                .resultWithAllNotes();
     }
 
     @Test
@@ -112,15 +112,15 @@ class KernelSummaryTest {
     void theWorstComesFirstNothingIsCutAndTheFileHasAll() {
         KernelSummary summary = new KernelSummary();
         String path = "mm/" + "long/".repeat(20) + "a.c";
-        summary.line(Topic.KERNEL, "Linux");
-        summary.detail(Topic.BUILD, "3 files compiled");
+        summary.note(Topic.KERNEL, "Linux");
+        summary.detailNote(Topic.BUILD, "3 files compiled");
         ReplayNotes.addReplayed(summary, 
                 List.of(new JobResult.Replayed("old.cex", ReplayEnd.NOT_APPLICABLE, "needs KSM", Code.NONE)));
-        summary.line(Topic.SKIPPED, "a feature");
+        summary.note(Topic.SKIPPED, "a feature");
         for (int i = 0; i < 30; i++) {
-            summary.line(Topic.UNTESTED, path + ":" + i + " in f()");
+            summary.note(Topic.UNTESTED, path + ":" + i + " in f()");
         }
-        RunResult result = summary.report(List.of(UNTESTED), context(), "").written(context(), false);
+        RunResult result = summary.report(List.of(UNTESTED), context(), "").writeFileAndSummarise(context(), false);
         Path file = out.resolve("pagetwin-report.txt");
         assertThat(String.join("\n", new RunReport("check", result).summary(Colours.PLAIN)))
                 .containsSubsequence(
@@ -193,7 +193,7 @@ class KernelSummaryTest {
                 new RunContext(Budget.DEFAULT, 1, null, out, false, Progress.NONE, stop, Baseline.NONE, line -> {});
         KernelSummary summary = new KernelSummary();
         return summary.report(CoverageNotes.addCoverage(summary, List.of(PASSED), coverage, new CoverageGate(75), stop), context, "")
-                .written(context, false);
+                .writeFileAndSummarise(context, false);
     }
 
     @Test
@@ -202,7 +202,7 @@ class KernelSummaryTest {
         ReplayNotes.addReplayed(summary, List.of(
                 new JobResult.Replayed("x/a.cex", ReplayEnd.NOT_APPLICABLE, "step 1 (pin) races", Code.NONE),
                 new JobResult.Replayed("y/b.cex", ReplayEnd.NOT_APPLICABLE, "step 1 (pin) races", Code.NONE)));
-        summary.report(List.of(PASSED), context(), "").written(context(), false);
+        summary.report(List.of(PASSED), context(), "").writeFileAndSummarise(context(), false);
         assertThat(out.resolve("pagetwin-report.txt")).content().contains("SKIP 2 (step 1 (pin) races): a.cex, b.cex");
     }
 
@@ -231,12 +231,12 @@ class KernelSummaryTest {
     @Test
     void belowAFailureTheTerminalOnlyCountsWhatWasSkipped() {
         KernelSummary summary = new KernelSummary();
-        summary.line(Topic.KERNEL, "Linux");
-        summary.line(Topic.SKIPPED, "a feature");
-        summary.detail(Topic.LEFT_OUT, "some races");
-        summary.line(Topic.TESTED, "9 transitions");
+        summary.note(Topic.KERNEL, "Linux");
+        summary.note(Topic.SKIPPED, "a feature");
+        summary.detailNote(Topic.LEFT_OUT, "some races");
+        summary.note(Topic.TESTED, "9 transitions");
 
-        RunResult result = summary.report(List.of(LOST), context(), "").written(context(), false);
+        RunResult result = summary.report(List.of(LOST), context(), "").writeFileAndSummarise(context(), false);
 
         assertThat(String.join("\n", new RunReport("check", result).summary(Colours.PLAIN)))
                 .containsSubsequence("lost tags", "Linux", "2 notes on what was skipped")
@@ -260,11 +260,11 @@ class KernelSummaryTest {
     @Test
     void aRuleWithoutAHarmAsksForReviewAtTheLevelOfTheGuestCpu() {
         KernelReport report = reportOf(searched("unflushed-upgrade 2 on mmap", ""));
-        assertThat(report.listed().lastLine()).isEqualTo("PASS: all is well; BlockFlushedBeforeSet needs review");
+        assertThat(report.resultWithAllNotes().lastLine()).isEqualTo("PASS: all is well; BlockFlushedBeforeSet needs review");
         assertThat(report.notes())
                 .anyMatch(note -> note.topic() == Topic.REVIEW && note.text().contains("RJQQTC"))
                 .anyMatch(note -> note.text().contains("rules at BBM level 2"));
-        assertThat(reportOf(searched("", "unflushed-upgrade on mmap")).listed().lastLine())
+        assertThat(reportOf(searched("", "unflushed-upgrade on mmap")).resultWithAllNotes().lastLine())
                 .isEqualTo("PASS: all is well");
     }
 
@@ -296,7 +296,7 @@ class KernelSummaryTest {
         GuestLimitNotes.reportMissingFeatures(summary, new Capabilities("7.3", 4096, Map.of(), false));
         ExcusedFailureNotes.reportKnownBugs(summary, List.of(excused(Judgement.Rule.SAME_ON_BASE), excused(Judgement.Rule.OTHER_SETTINGS)));
         RunResult result = summary.report(List.of(TestResult.of("a", verdict, "")), context(), "")
-                .written(context(), false);
+                .writeFileAndSummarise(context(), false);
         String terminal = String.join("\n", result.summary());
         assertThat(terminal).contains("other-settings");
         for (String background : List.of("same-on-base", "leaks of saved tags")) {

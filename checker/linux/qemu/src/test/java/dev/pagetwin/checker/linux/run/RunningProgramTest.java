@@ -34,13 +34,13 @@ class RunningProgramTest implements Progress {
         RunningProgram program = new RunningProgram("a.c", context, /* showsOutput= */ true, nanoseconds::get);
         ProgramMonitor.Watcher first = program.watcherOfRun(0);
 
-        first.printed("one\n");
+        first.onOutput("one\n");
         assertThat(shown).isEmpty();
 
         nanoseconds.set(Duration.ofSeconds(1).toNanos());
-        first.printed("tw");
-        first.printed("o\u001b\nthr");
-        program.watcherOfRun(1).printed("again\n");
+        first.onOutput("tw");
+        first.onOutput("o\u001b\nthr");
+        program.watcherOfRun(1).onOutput("again\n");
 
         assertThat(shown).containsExactly("  | one", "  | two?");
         assertThat(ProgramReport.excerpt(program.output())).containsExactly("  | one", "  | two?", "  | thr");

@@ -127,7 +127,7 @@ class BlameTest {
     @Tag("slow")
     void aBugOfTheBaseHidesNoOther(@ForAll("baseBugs") String base, @ForAll("patchBugs") String bug, @ForAll int seed) {
         Finding finding = blamed(base + "; " + bug, base, seed);
-        assertThat(finding.repeatedOn(new Runner(FakeKernel.parse(bug)))).isNotNull();
+        assertThat(finding.reproduceOn(new Runner(FakeKernel.parse(bug)))).isNotNull();
     }
 
     @Property(seed = "1", tries = 3)
@@ -177,7 +177,7 @@ class BlameTest {
         assertThat(bugs).extracting(Bug::judgement).hasAtLeastOneElementOfType(Judgement.New.class);
         Finding finding =
                 bugs.stream().filter(Bug::isNew).findFirst().orElseThrow().finding();
-        assertThat(finding.repeatedOn(new Runner(FakeKernel.parse(patched)))).isEqualTo(finding);
+        assertThat(finding.reproduceOn(new Runner(FakeKernel.parse(patched)))).isEqualTo(finding);
         return finding;
     }
 

@@ -36,7 +36,7 @@ class BugsTest implements Bugs.Listener {
     void savesAndAnnouncesABugOnceAndCountsItsHits() {
         String patched = "lost-data on mlock, read";
         Bugs bugs = new Bugs(judge(patched, "", Stop.NEVER), this);
-        assertThat(bugs.add(List.of(), FORKS, runner(patched).check(FORKS).failures()))
+        assertThat(bugs.add(List.of(), FORKS, runner(patched).runWithLeakCheck(FORKS).failures()))
                 .isNull();
         for (int hits = 1; hits <= 3; hits++) {
             assertThat(bugs.add(finding(patched, LOCKS)).count()).isEqualTo(hits);
@@ -68,7 +68,7 @@ class BugsTest implements Bugs.Listener {
         String base = "leak pages on mlock";
         String patched = base + "; leak pins on mlock; leak committed memory on mlock";
         Bugs bugs = new Bugs(judge(patched, base, Stop.NEVER), this);
-        bugs.add(List.of(), LOCKS, runner(patched).check(LOCKS).failures());
+        bugs.add(List.of(), LOCKS, runner(patched).runWithLeakCheck(LOCKS).failures());
         assertThat(bugs.all())
                 .filteredOn(Bug::isNew)
                 .extracting(bug -> bug.signature().title())

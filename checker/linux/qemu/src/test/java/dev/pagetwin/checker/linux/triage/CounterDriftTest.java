@@ -16,7 +16,7 @@ class CounterDriftTest {
     private static final Program PROGRAM = Program.parse("setup; mmap; munmap");
 
     private static List<Failure> failures(String kernel) {
-        return JudgeTest.runner(kernel).check(PROGRAM).failures();
+        return JudgeTest.runner(kernel).runWithLeakCheck(PROGRAM).failures();
     }
 
     private static Judgement judgement(String patched, String base) {
@@ -87,7 +87,7 @@ class CounterDriftTest {
         String kernel = "leak shmem in memory.stat on mmap";
         assertThat(failures(kernel)).hasSize(1);
         assertThat(JudgeTest.runner(kernel)
-                        .check(Program.parse("setup unchecked=yes; mmap; hwpoison"))
+                        .runWithLeakCheck(Program.parse("setup unchecked=yes; mmap; hwpoison"))
                         .failures())
                 .isEmpty();
     }
@@ -122,7 +122,7 @@ class CounterDriftTest {
         String kernel = "leak nr_file_pages in vmstat on mmap";
         assertThat(failures(kernel)).hasSize(1);
         assertThat(JudgeTest.runner(kernel)
-                        .check(Program.parse("setup file=disk; mmap"))
+                        .runWithLeakCheck(Program.parse("setup file=disk; mmap"))
                         .failures())
                 .isEmpty();
     }

@@ -54,7 +54,7 @@ class JudgeTest {
     }
 
     static Finding finding(String kernel, Program program) {
-        Failure failure = runner(kernel).check(program).failure();
+        Failure failure = runner(kernel).runWithLeakCheck(program).failure();
         assertThat(failure).as("the failure of " + kernel).isNotNull();
         return new Finding(program, failure);
     }
@@ -219,8 +219,8 @@ class JudgeTest {
     @Test
     void kmallocObjectsAreNotCountedWhileSlabsAreCharged() {
         Runner runner = runner("leak kmalloc-128 objects on mlock; leak anon_vma objects on mlock");
-        assertThat(runner.check(PROGRAM).failures()).hasSize(2);
-        assertThat(runner.check(new Program(PROGRAM.setup().with(Arg.KMEM, true), PROGRAM.calls()))
+        assertThat(runner.runWithLeakCheck(PROGRAM).failures()).hasSize(2);
+        assertThat(runner.runWithLeakCheck(new Program(PROGRAM.setup().with(Arg.KMEM, true), PROGRAM.calls()))
                         .failures())
                 .extracting(Failure::title)
                 .containsExactly("leaked anon_vma objects");
@@ -458,12 +458,12 @@ class JudgeTest {
         assertThat(finding("lost-data on read", PROGRAM)
                         .failure()
                         .withRaceStacks(stacks)
-                        .sensitive())
+                        .mayBeSecurityBug())
                 .isFalse();
         assertThat(finding("lost-data on read; panic f on munmap", PROGRAM)
                         .failure()
                         .withRaceStacks(stacks)
-                        .crashed())
+                        .includesCrash())
                 .isTrue();
     }
 
@@ -552,7 +552,7 @@ class JudgeTest {
     void theReadOfACounterCountsAsCoverage() {
         Runner runner = runner("warning-in-read show on mmap");
 
-        runner.check(Program.parse("setup; mmap"));
+        runner.runWithLeakCheck(Program.parse("setup; mmap"));
 
         assertThat(runner.coverage().get(FakeVm.READ_INSTRUCTION)).isTrue();
     }

@@ -31,10 +31,10 @@ class KnownFailuresTest {
     void aPossibleSecurityBugIsListedByItsTitleOnly() throws IOException {
         Stream<Failure> ofPaging = Stream.of(Failure.Kind.values())
                 .map(kind -> Failure.of(kind, 1, ""))
-                .filter(PagingRules::isBroken);
+                .filter(PagingRules::isPagingFailure);
         Stream<Failure> ofValues = Stream.of(Violation.Kind.values()).map(KnownFailuresTest::observed);
         List<String> harmless = Stream.concat(ofValues, ofPaging)
-                .filter(failure -> !failure.sensitive())
+                .filter(failure -> !failure.mayBeSecurityBug())
                 .map(Failure::title)
                 .toList();
         List<Path> files = Directories.files(LinuxCounterexamples.directory().resolve("known"));

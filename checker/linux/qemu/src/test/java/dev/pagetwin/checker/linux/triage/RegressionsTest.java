@@ -50,8 +50,8 @@ class RegressionsTest {
         assertThat(shrunk.program().calls()).hasSize(2);
         KernelCex cex = new KernelCex("0.0", FakeVm.PAGE_SIZE, "", shrunk);
         assertThat(KernelCex.parse("", cex.print())).isEqualTo(cex);
-        assertThat(shrunk.repeatedOn(JudgeTest.runner(patched))).isNotNull();
-        assertThat(shrunk.repeatedOn(JudgeTest.runner(""))).isNull();
+        assertThat(shrunk.reproduceOn(JudgeTest.runner(patched))).isNotNull();
+        assertThat(shrunk.reproduceOn(JudgeTest.runner(""))).isNull();
     }
 
     @ParameterizedTest
@@ -121,7 +121,7 @@ class RegressionsTest {
                         .missing()
                         .get(Feature.MTE))
                 .hasToString("ENOMEM from the executor's fork");
-        assertThat(FeatureProbe.completes(JudgeTest.runner("panic f on mmap"), FakeSearch.FEATURES, Feature.MTE))
+        assertThat(FeatureProbe.probeCompletes(JudgeTest.runner("panic f on mmap"), FakeSearch.FEATURES, Feature.MTE))
                 .isFalse();
     }
 

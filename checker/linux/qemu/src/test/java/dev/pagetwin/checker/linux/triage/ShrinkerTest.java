@@ -48,7 +48,7 @@ class ShrinkerTest {
         return new Finding(
                 earlier,
                 program,
-                runner(kernel).check(earlier, program, Runner.LEAK_READINGS).failure());
+                runner(kernel).runWithLeakCheck(earlier, program, Runner.LEAK_READINGS).failure());
     }
 
     @ParameterizedTest
@@ -104,8 +104,8 @@ class ShrinkerTest {
         KernelCex cex = new KernelCex("fake", FakeVm.PAGE_SIZE, "pagetwin linux replay a.cex", shrunk);
         Finding read = KernelCex.parse("a.cex", cex.print()).finding();
         assertThat(read).isEqualTo(shrunk);
-        assertThat(read.repeatedOn(runner(kernel))).isEqualTo(shrunk);
-        assertThat(read.alone().repeatedOn(runner(kernel))).isNull();
+        assertThat(read.reproduceOn(runner(kernel))).isEqualTo(shrunk);
+        assertThat(read.withoutEarlierPrograms().reproduceOn(runner(kernel))).isNull();
     }
 
     @Test

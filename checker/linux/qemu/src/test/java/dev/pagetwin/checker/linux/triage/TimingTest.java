@@ -32,7 +32,7 @@ class TimingTest {
         RetimedReplay replay = RetimedReplay.of(runner(bug + "; " + difference), recorded);
         assertThat(replay.failures().get(0).failure()).matches(recorded.failure()::sameAs);
         assertThat(replay.failures().get(0).program().equals(PROGRAM)).isEqualTo(sameProgram);
-        assertThat(replay.variants() == 0).isEqualTo(sameProgram);
+        assertThat(replay.variantsTried() == 0).isEqualTo(sameProgram);
     }
 
     @ParameterizedTest

@@ -46,8 +46,8 @@ record AgreedState(
         return new AgreedState(
                 /* calls= */ List.of(),
                 Memory.initial(model.workload().start().setup()),
-                model.pages(model.boot()),
-                Set.of(model.boot()),
+                model.pages(model.bootState()),
+                Set.of(model.bootState()),
                 /* ignoredFlags= */ Set.of(),
                 /* limitsMet= */ Set.of());
     }

@@ -62,10 +62,10 @@ final class CallComparer {
             // The behaviour of the call is undefined in this state.
             return null;
         }
-        WorkloadModel.Ends ends = model.after(before.modelStates(), call);
-        boolean modelLacksCall = ends.arrows().isEmpty() && !ends.lacking().isEmpty();
+        WorkloadModel.Ends ends = model.possibleEndsOf(before.modelStates(), call);
+        boolean modelLacksCall = ends.sureArrowsByEndState().isEmpty() && !ends.missingFeatures().isEmpty();
         if (modelLacksCall) {
-            results.missingFeatures.addAll(ends.lacking());
+            results.missingFeatures.addAll(ends.missingFeatures());
             return null;
         }
         KernelWorkload workload = model.workload();
@@ -80,12 +80,12 @@ final class CallComparer {
                 endStatesByPages(model, ends, before.ignoredFlags());
         modelEnds.keySet().forEach(modelPages -> results.inModel.add(before.pages(), call, modelPages));
         Set<WorkloadModel.State> agreeing = modelEnds.get(linuxPages);
-        Set<PlanLimit> limitsMet = ends.limits();
+        Set<PlanLimit> limitsMet = ends.limitsMet();
         limitsMet.addAll(before.limitsMet());
         if (agreeing != null) {
             if (differsBeyondDirtyBits(linuxPages, before.pages())) {
                 // Linux has provably taken the transitions that the model takes on the way to every agreeing state.
-                ends.surelyTaken(agreeing).forEach(sighting -> results.addSighting(sighting, program));
+                ends.arrowsSureForAll(agreeing).forEach(sighting -> results.addSighting(sighting, program));
             }
             return new AgreedState(program.calls(), memory, linuxPages, agreeing, before.ignoredFlags(), limitsMet);
         }
@@ -97,7 +97,7 @@ final class CallComparer {
         // Compare again without the minor flags that differ. If the sides then agree, go on, and keep ignoring these
         // flags. Otherwise the sequence ends here.
         Set<Flag> ignoredFlags = new HashSet<>(before.ignoredFlags());
-        Mismatch.MINOR.stream().filter(mismatch::concerns).forEach(ignoredFlags::add);
+        Mismatch.MINOR_FLAGS.stream().filter(mismatch::differsIn).forEach(ignoredFlags::add);
         List<AbstractPage> masked = withoutFlags(ignoredFlags, linuxPages);
         Set<WorkloadModel.State> nearlyAgreeing =
                 endStatesByPages(model, ends, ignoredFlags).get(masked);
@@ -129,7 +129,7 @@ final class CallComparer {
     private static Map<List<AbstractPage>, Set<WorkloadModel.State>> endStatesByPages(
             WorkloadModel model, WorkloadModel.Ends ends, Set<Flag> ignored) {
         Map<List<AbstractPage>, Set<WorkloadModel.State>> byPages = new LinkedHashMap<>();
-        for (WorkloadModel.State state : ends.arrows().keySet()) {
+        for (WorkloadModel.State state : ends.sureArrowsByEndState().keySet()) {
             byPages.computeIfAbsent(withoutFlags(ignored, model.pages(state)), unused -> new LinkedHashSet<>())
                     .add(state);
         }

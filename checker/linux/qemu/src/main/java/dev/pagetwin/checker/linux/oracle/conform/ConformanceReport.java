@@ -23,8 +23,8 @@ import java.util.TreeMap;
  *
  * <p>Alike mismatches share a {@linkplain Mismatch#title title}, such as
  * {@code load on swap-entry no-folio: +writable -read-only}. A {@link ModelLimit} is a known difference between the
- * model and Linux, and lists the titles that it explains. Two things need attention: {@link #unlisted}, which no limit
- * explains, and {@link #stale}, which a limit lists although Linux no longer shows them.
+ * model and Linux, and lists the titles that it explains. Two things need attention: {@link #unexplainedTitles}, which no limit
+ * explains, and {@link #staleTitles}, which a limit lists although Linux no longer shows them.
  *
  * @param titlesByLimit the titles that each limit explains
  */
@@ -50,7 +50,7 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
     }
 
     /** The titles of the differences that no limit explains. */
-    public List<String> unlisted() {
+    public List<String> unexplainedTitles() {
         return results.mismatches.keySet().stream()
                 .filter(title -> !unexplainedMismatches(title).isEmpty())
                 .toList();
@@ -77,7 +77,7 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
     }
 
     /** The titles that a limit lists, and that Linux did not show. */
-    public List<String> stale() {
+    public List<String> staleTitles() {
         return titlesByLimit.values().stream()
                 .flatMap(List::stream)
                 .filter(title -> !results.mismatches.containsKey(title))
@@ -85,7 +85,7 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
     }
 
     /** The number of calls that were compared. */
-    public int calls() {
+    public int comparedCalls() {
         return results.sizeByWorkload.values().stream()
                 .mapToInt(ConformanceResults.SearchSize::calls)
                 .sum();
@@ -97,7 +97,7 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
     }
 
     /** A line for each page state that was seen, which says whether Linux, the model or both have shown it. */
-    public List<String> states() {
+    public List<String> stateLines() {
         Map<String, String> labelByState = new TreeMap<>();
         results.inModel.states().forEach(state -> labelByState.put(state.toString(), "model  "));
         for (AbstractPage state : results.inLinux.states()) {
@@ -132,7 +132,7 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
             paragraphs.add(Wrap.words("cut short: ", String.join("; ", stops)));
         }
         titlesByLimit.forEach((limit, titles) -> paragraphs.add(describeLimit(limit, titles)));
-        unlisted().forEach(title -> paragraphs.add(describeDifference(unexplainedMismatches(title))));
+        unexplainedTitles().forEach(title -> paragraphs.add(describeDifference(unexplainedMismatches(title))));
         List<String> lines = new ArrayList<>();
         for (List<String> paragraph : paragraphs) {
             lines.addAll(paragraph);

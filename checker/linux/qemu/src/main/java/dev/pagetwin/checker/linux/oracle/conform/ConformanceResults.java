@@ -125,7 +125,7 @@ public final class ConformanceResults {
      *
      * @param kernel the kernel's release, as {@code uname -r} prints it
      */
-    public SeenOnLinux arrows(String kernel) {
+    public SeenOnLinux arrowsSeenOnLinux(String kernel) {
         Map<Sighting, String> programs = new HashMap<>();
         sightings.forEach((sighting, program) ->
                 programs.put(sighting, program.toString().strip().replace("\n", "; ")));

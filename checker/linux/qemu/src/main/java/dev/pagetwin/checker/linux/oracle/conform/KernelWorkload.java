@@ -22,18 +22,18 @@ import java.util.stream.Stream;
  * it. Workloads come from {@code workloads.txt} and from {@link LitmusWorkloads}.
  *
  * <p>The model cannot afford the 512 pages of a THP. So a folio that is larger than a contpte block has two pages in
- * the model, and each of the two stands for half of the real pages; see {@link #scale()}.
+ * the model, and each of the two stands for half of the real pages; see {@link #realPagesPerModelPage()}.
  *
  * @param start the setup and the first calls. Addresses and lengths count pages of the model
  * @param calls the calls to try in each state after the start
  * @param depth the most calls after the start
- * @param everyPolicy whether the model may make any choice of policy, such as which pages reclaim takes. If not, it
+ * @param allowsEveryPolicy whether the model may make any choice of policy, such as which pages reclaim takes. If not, it
  *     makes the usual choices, as in a litmus test
- * @param recorded whether the search records which transitions of the state diagrams Linux takes. True for the
+ * @param recordsArrows whether the search records which transitions of the state diagrams Linux takes. True for the
  *     workloads that CI runs
  */
 public record KernelWorkload(
-        String name, Program start, List<Call> calls, int depth, boolean everyPolicy, boolean recorded) {
+        String name, Program start, List<Call> calls, int depth, boolean allowsEveryPolicy, boolean recordsArrows) {
     /** The order of a contpte block. A larger folio has two pages in the model. */
     private static final int CONT_ORDER = 4;
 
@@ -104,11 +104,11 @@ public record KernelWorkload(
     }
 
     /** The real pages that one page of the model stands for. */
-    int scale() {
-        return scale(start.setup());
+    int realPagesPerModelPage() {
+        return realPagesPerModelPage(start.setup());
     }
 
-    static int scale(Call setup) {
+    static int realPagesPerModelPage(Call setup) {
         int order = setup.get(Arg.ORDER);
         // A folio above the contpte size has two pages in the model, so each stands for half of its 2^order pages.
         return order > CONT_ORDER ? 1 << (order - 1) : 1;
@@ -121,7 +121,7 @@ public record KernelWorkload(
     }
 
     /** Whether the swap device does its I/O asynchronously. */
-    boolean asynchronous() {
+    boolean hasAsynchronousSwap() {
         return start.setup().is(Arg.SWAP, "loop");
     }
 
@@ -130,10 +130,10 @@ public record KernelWorkload(
      * slot cache is off, since a freed slot shows in no page's state.
      */
     Bounds bounds() {
-        Profile.Device device = asynchronous() ? Profile.Device.ASYNC : Profile.Device.SYNC;
+        Profile.Device device = hasAsynchronousSwap() ? Profile.Device.ASYNC : Profile.Device.SYNC;
         Profile profile = new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, device);
         // A scaled-down folio has two pages, and so order 1.
-        int order = scale() > 1 ? 1 : start.setup().get(Arg.ORDER);
+        int order = realPagesPerModelPage() > 1 ? 1 : start.setup().get(Arg.ORDER);
         int mapped = start.calls().stream()
                 .filter(call -> call.type() == CallType.MMAP)
                 .mapToInt(Call::len)

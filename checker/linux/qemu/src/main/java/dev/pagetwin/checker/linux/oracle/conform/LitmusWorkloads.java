@@ -93,7 +93,7 @@ public final class LitmusWorkloads {
 
     /** Makes a workload of real calls, whose addresses and lengths it scales down to pages of the model. */
     private static KernelWorkload workload(String name, Program start, List<Call> calls) {
-        int scale = KernelWorkload.scale(start.setup());
+        int scale = KernelWorkload.realPagesPerModelPage(start.setup());
         int modelPages = divideRoundingUp(start.setup().get(Arg.PAGES), scale);
         Call setup = start.setup().with(Arg.PAGES, Math.max(2, modelPages));
         // If a page of the model stands for many real pages, a call must not change only one of them.

@@ -38,7 +38,7 @@ record Mismatch(
      * The minor flags, which are reported only if nothing else differs. After such a mismatch, the search goes on and
      * ignores the flag.
      */
-    static final Set<Flag> MINOR = Set.of(Flag.CONT, Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
+    static final Set<Flag> MINOR_FLAGS = Set.of(Flag.CONT, Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
 
     /** A call after which Linux has no state to compare, since it has failed a check. */
     static Mismatch ofFailure(Program program, String title) {
@@ -54,7 +54,7 @@ record Mismatch(
 
     /**
      * Returns the mismatch between Linux's pages and the model's closest result. Results are ranked by the number of
-     * differing words, first without the {@link #MINOR} flags and then with them. The caller ensures that no result
+     * differing words, first without the {@link #MINOR_FLAGS} flags and then with them. The caller ensures that no result
      * equals Linux's pages.
      */
     static Mismatch closest(
@@ -79,7 +79,7 @@ record Mismatch(
         List<AbstractPage> closest =
                 Collections.min(results, byMajorWords.thenComparingInt(result -> distance(linux, result)));
         boolean onlyMinorFlagsDiffer = withoutMinorFlags(linux).equals(withoutMinorFlags(closest));
-        Set<Flag> ignoredFlags = onlyMinorFlagsDiffer ? Set.of() : MINOR;
+        Set<Flag> ignoredFlags = onlyMinorFlagsDiffer ? Set.of() : MINOR_FLAGS;
         // Find the first page that differs.
         int page = 0;
         while (linux.get(page).without(ignoredFlags).equals(closest.get(page).without(ignoredFlags))) {
@@ -96,11 +96,11 @@ record Mismatch(
     }
 
     private static List<AbstractPage> withoutMinorFlags(List<AbstractPage> pages) {
-        return pages.stream().map(page -> page.without(MINOR)).toList();
+        return pages.stream().map(page -> page.without(MINOR_FLAGS)).toList();
     }
 
     /** Whether the two sides differ in this flag. */
-    boolean concerns(Flag flag) {
+    boolean differsIn(Flag flag) {
         return model != null && model.has(flag) != linux.has(flag);
     }
 

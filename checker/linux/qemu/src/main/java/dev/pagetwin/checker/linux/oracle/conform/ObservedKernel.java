@@ -31,7 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * at work on the pages. As in a litmus test, the programs have the setting {@link Arg#SETTLED}, which lets the kernel
  * finish deferred work before pages are observed.
  *
- * <p>A workload may be <i>scaled</i>: each page of the model then stands for {@link KernelWorkload#scale} real pages,
+ * <p>A workload may be <i>scaled</i>: each page of the model then stands for {@link KernelWorkload#realPagesPerModelPage} real pages,
  * so that a small folio of the model can stand for a large folio of Linux.
  */
 public final class ObservedKernel implements PageSource, AutoCloseable {
@@ -114,9 +114,9 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
                 AbstractPage page = GuestPages.withDirtyBits(
                         GuestPages.of(state, endPage, descriptors[endPage.page()]), endPage, descriptors);
                 // The name of the process and the model's number of the page, such as "A0".
-                String address = Arg.MM.text(endPage.mm()) + endPage.page() / workload.scale();
+                String address = Arg.MM.text(endPage.mm()) + endPage.page() / workload.realPagesPerModelPage();
                 // A scaled-down folio has no contpte blocks in the model.
-                pages.put(address, page.with(Flag.CONT, workload.scale() == 1 && endPage.has("cont")));
+                pages.put(address, page.with(Flag.CONT, workload.realPagesPerModelPage() == 1 && endPage.has("cont")));
             }
         }
         return workload.addresses().stream()
@@ -126,12 +126,12 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
 
     /** Returns the trace of a program that has passed and is paused, and throws for any other. */
     private static Trace requirePassed(Outcome outcome, List<Call> calls) {
-        if (!outcome.paused()) {
+        if (!outcome.isPaused()) {
             Failure failure = outcome.failure();
             if (failure != null) {
                 throw new KernelFailure(failure.title());
             }
-            throw new Unsupported("the kernel did not pass " + calls + ": " + outcome.abandoned());
+            throw new Unsupported("the kernel did not pass " + calls + ": " + outcome.whyAbandoned());
         }
         return outcome.trace();
     }
@@ -178,7 +178,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
                 real.add(AWAIT_KSMD.with(Arg.MM, call.mm()));
             }
         }
-        Call setup = workload.start().setup().with(Arg.PAGES, workload.pages() * workload.scale());
+        Call setup = workload.start().setup().with(Arg.PAGES, workload.pages() * workload.realPagesPerModelPage());
         return new Program(setup.with(Arg.SETTLED, true).with(Arg.READAHEAD, "none"), real);
     }
 
@@ -186,7 +186,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     private static Call scaledUp(Call call, KernelWorkload workload) {
         Call real = call;
         for (Arg arg : List.of(Arg.VA, Arg.LEN, Arg.TO)) {
-            real = real.with(arg, call.get(arg) * workload.scale());
+            real = real.with(arg, call.get(arg) * workload.realPagesPerModelPage());
         }
         return real;
     }

@@ -40,7 +40,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The model's side of a {@link Conformance} search: it finds all states in which a system call may end.
  *
- * <p>A call becomes a {@link Plan}, a sequence of the specification's operations with choices in it. {@link #after}
+ * <p>A call becomes a {@link Plan}, a sequence of the specification's operations with choices in it. {@link #possibleEndsOf}
  * follows every path through that plan. On the way it collects <i>arrows</i>, the transitions of the model's state
  * diagrams. An arrow is <i>sure</i> for a state if every path to that state takes it, so that Linux must have taken it
  * too. A {@link Sighting} is an arrow together with the name of the operation that has taken it.
@@ -59,15 +59,15 @@ final class WorkloadModel {
     /**
      * The ways in which a call may end.
      *
-     * @param arrows each end state, with the arrows that are sure for it
-     * @param lacking the missing features of the model at which some paths had to stop
-     * @param limits the known differences from Linux that any path has run into
+     * @param sureArrowsByEndState each end state, with the arrows that are sure for it
+     * @param missingFeatures the missing features of the model at which some paths had to stop
+     * @param limitsMet the known differences from Linux that any path has run into
      */
-    record Ends(Map<State, Set<Sighting>> arrows, Set<String> lacking, Set<PlanLimit> limits) {
+    record Ends(Map<State, Set<Sighting>> sureArrowsByEndState, Set<String> missingFeatures, Set<PlanLimit> limitsMet) {
         /** The arrows that are sure for every one of these end states. */
-        Set<Sighting> surelyTaken(Set<State> states) {
+        Set<Sighting> arrowsSureForAll(Set<State> states) {
             return states.stream()
-                    .map(state -> arrows.getOrDefault(state, Set.of()))
+                    .map(state -> sureArrowsByEndState.getOrDefault(state, Set.of()))
                     .reduce(WorkloadModel::intersection)
                     .orElse(Set.of());
         }
@@ -97,7 +97,7 @@ final class WorkloadModel {
     private final Implementation reference;
 
     /** The state before any call. */
-    private final State boot;
+    private final State bootState;
 
     WorkloadModel(KernelWorkload workload, KernelChoices usualChoices) {
         Bounds bounds = workload.bounds();
@@ -105,23 +105,23 @@ final class WorkloadModel {
         this.comparedPages = workload.comparedPages();
         this.plans = workload.plans();
         // Even with every policy, only the operations that the kernel's release has are used.
-        this.choices = workload.everyPolicy() ? KernelChoices.everyPolicy(usualChoices::hasOperation) : usualChoices;
+        this.choices = workload.allowsEveryPolicy() ? KernelChoices.everyPolicy(usualChoices::hasOperation) : usualChoices;
         this.kernel = Designs.reference().boot(bounds);
         this.reference = new Implementation(kernel, bounds);
         boolean hasContpte = bounds.cont() > 0;
-        this.boot = new State(Machine.boot(bounds), hasContpte ? kernel.snapshot() : null);
+        this.bootState = new State(Machine.boot(bounds), hasContpte ? kernel.snapshot() : null);
     }
 
     KernelWorkload workload() {
         return workload;
     }
 
-    State boot() {
-        return boot;
+    State bootState() {
+        return bootState;
     }
 
     /** Makes a call in each of some states. */
-    Ends after(Set<State> states, Call call) {
+    Ends possibleEndsOf(Set<State> states, Call call) {
         Ends ends = new Ends(new LinkedHashMap<>(), new TreeSet<>(), EnumSet.noneOf(PlanLimit.class));
         Map<Point, Set<Sighting>> sureArrowsByPoint = new HashMap<>();
         Plan plan = plans.of(call);
@@ -139,7 +139,7 @@ final class WorkloadModel {
     private void followAllPaths(Point point, Set<Sighting> arrows, Map<Point, Set<Sighting>> sureArrowsByPoint, Ends ends) {
         Set<Sighting> sure = arrows;
         // The usual policy hardly branches, so remembering its points would cost more than it saves.
-        if (workload.everyPolicy()) {
+        if (workload.allowsEveryPolicy()) {
             Set<Sighting> known = sureArrowsByPoint.get(point);
             if (known != null && arrows.containsAll(known)) {
                 // This path has taken every arrow that is sure at this point, so a second visit would change nothing.
@@ -154,18 +154,18 @@ final class WorkloadModel {
             // A move either applies an operation, or ends this path. In the second case it has no operation.
             Op op = move.op();
             if (op instanceof Shmem.Add && workload.start().setup().has(Arg.ORDER)) {
-                ends.lacking().add("large shmem folios");
+                ends.missingFeatures().add("large shmem folios");
             } else if (op != null) {
                 State after = applyOperation(state, op);
-                Set<Sighting> arrowsAfter = workload.recorded() ? withArrows(sure, state, op, after) : sure;
+                Set<Sighting> arrowsAfter = workload.recordsArrows() ? withArrows(sure, state, op, after) : sure;
                 followAllPaths(new Point(after, move.remainingPlan()), arrowsAfter, sureArrowsByPoint, ends);
             } else if (move.isUnsupported()) {
                 // The last remark says what the model lacks.
-                ends.lacking().add(move.remarks().get(move.remarks().size() - 1).value());
+                ends.missingFeatures().add(move.remarks().get(move.remarks().size() - 1).value());
             } else if (!move.isWaiting() && Finishing.unfinished(state.machine()).isEmpty()) {
                 // The call is complete. A call that is stuck half-way must not count as a result, since it could be
                 // mistaken for a call that had no effect.
-                ends.arrows().merge(state, sure, WorkloadModel::intersection);
+                ends.sureArrowsByEndState().merge(state, sure, WorkloadModel::intersection);
             }
         }
     }
@@ -175,7 +175,7 @@ final class WorkloadModel {
         for (Remark remark : move.remarks()) {
             PlanLimit limit = remark.limit();
             if (limit != null) {
-                ends.limits().add(limit);
+                ends.limitsMet().add(limit);
             }
         }
     }

@@ -19,8 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * way on the same kernel.
  *
  * <p>Triage, which decides whether a patch is to blame, also asks whether other programs fail in the same way. For
- * that it derives a <i>variant</i> ({@link #with}), whose failure is only expected. It runs the variant
- * ({@link #runOn}), and looks for the failure in the outcome ({@link #in}). Among the runners, {@code tested} has the
+ * that it derives a <i>variant</i> ({@link #withLastProgram}), whose failure is only expected. It runs the variant
+ * ({@link #runOn}), and looks for the failure in the outcome ({@link #findIn}). Among the runners, {@code tested} has the
  * patch and {@code base} does not.
  *
  * @param earlier the programs that run before the failing one, from a fresh boot on. Most failures need none.
@@ -42,12 +42,12 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * Runs programs on both kernels, and returns their first regression or null. The calls after the regression are
      * dropped, since they may show a bug of the base.
      */
-    public static @Nullable Finding regression(Runner tested, Runner base, List<Program> earlier, Program program) {
+    public static @Nullable Finding findRegression(Runner tested, Runner base, List<Program> earlier, Program program) {
         Outcome patched = tested.run(earlier, program, /* profile= */ false);
-        Failure failure = Regression.possible(patched, /* first= */ 1)
-                ? Regression.between(base.run(earlier, program, /* profile= */ false), patched)
+        Failure failure = Regression.needsRunOnBase(patched, /* first= */ 1)
+                ? Regression.findBetween(base.run(earlier, program, /* profile= */ false), patched)
                 : null;
-        return failure == null ? null : new Finding(earlier, program, failure).cut();
+        return failure == null ? null : new Finding(earlier, program, failure).withoutCallsAfterFailure();
     }
 
     /** The earlier programs, and then this one. */
@@ -61,20 +61,20 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /** Returns a variant with another last program, and the same expected failure. */
-    public Finding with(Program other) {
+    public Finding withLastProgram(Program other) {
         return new Finding(earlier, other, failure);
     }
 
     /** Returns a variant that ends with the program at index {@code last} of {@link #programs}. */
-    public Finding through(int last) {
+    public Finding endingWithProgram(int last) {
         return new Finding(earlier.subList(0, last), programs().get(last), failure);
     }
 
     /**
      * Returns a variant in which the programs of {@code start} replace as many programs at the beginning. So a caller
-     * can cut off a part with {@link #through}, change it, and put it back.
+     * can cut off a part with {@link #endingWithProgram}, change it, and put it back.
      */
-    public Finding startingWith(Finding start) {
+    public Finding withFirstProgramsOf(Finding start) {
         List<Program> programs = new ArrayList<>(programs());
         // This overwrites the first entries, and leaves the others.
         Collections.copy(programs, start.programs());
@@ -85,8 +85,8 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * Returns this finding without the calls after the failing one, which cannot have caused it. All calls stay if the
      * failure names no call, or if the kernel has crashed, since any call may have caused the crash.
      */
-    public Finding cut() {
-        return failure.call() == Failure.NO_CALL || failure.crashed() ? this : with(ProgramSlice.through(program, failure.call()));
+    public Finding withoutCallsAfterFailure() {
+        return failure.call() == Failure.NO_CALL || failure.includesCrash() ? this : withLastProgram(ProgramSlice.through(program, failure.call()));
     }
 
     /**
@@ -95,12 +95,12 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      */
     public @Nullable Finding findNewCrash(Runner tested, Runner base) {
         // The failure is no crash itself, but has the report of a crash as its detail.
-        boolean isFollowedByCrash = failure.crashed() && !failure.source().inKernel();
+        boolean isFollowedByCrash = failure.includesCrash() && !failure.source().hasKernelStack();
         if (!isFollowedByCrash) {
             return null;
         }
-        Finding onBase = in(base.run(earlier, program, /* profile= */ false));
-        if (onBase == null || onBase.failure.crashed()) {
+        Finding onBase = findIn(base.run(earlier, program, /* profile= */ false));
+        if (onBase == null || onBase.failure.includesCrash()) {
             return null;
         }
         // The outcome lists the wrong value first, and the crash second.
@@ -110,7 +110,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /** Returns a variant without the earlier programs. */
-    public Finding alone() {
+    public Finding withoutEarlierPrograms() {
         return new Finding(program, failure);
     }
 
@@ -125,12 +125,12 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     private boolean isShownIn(Outcome outcome) {
-        return in(outcome) != null;
+        return findIn(outcome) != null;
     }
 
     /** Whether the failure is a crash or a broken TLB rule that belongs to no call. */
     private boolean isCrashWithoutCall() {
-        return failure.source().inKernel() && failure.call() == Failure.NO_CALL;
+        return failure.source().hasKernelStack() && failure.call() == Failure.NO_CALL;
     }
 
     /**
@@ -142,7 +142,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         // A failure at a call shows without the leak check.
         boolean needsLeakCheck = failure.call() == Failure.NO_CALL && leakReadings > NO_LEAK_CHECK;
         return needsLeakCheck
-                ? runner.check(earlier, program, leakReadings)
+                ? runner.runWithLeakCheck(earlier, program, leakReadings)
                 : runner.run(earlier, program, /* profile= */ false);
     }
 
@@ -154,7 +154,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         BitSet executed = new BitSet();
         Outcome outcome = runOn(runner, NO_LEAK_CHECK);
         outcome.trace().addCoverageTo(executed);
-        if (isCrashWithoutCall() && !outcome.crashed()) {
+        if (isCrashWithoutCall() && !outcome.hasCrashed()) {
             Trace settling = runner.vm().settle();
             settling.addCoverageTo(executed);
             String file = failure.counterFile();
@@ -180,14 +180,14 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * Looks for the expected failure in an outcome of these programs. Returns a finding with the outcome's own version
      * of the failure, which may be at another call. Returns null if the outcome does not have the failure.
      */
-    public @Nullable Finding in(Outcome outcome) {
+    public @Nullable Finding findIn(Outcome outcome) {
         if (!outcome.program().equals(program)) {
             // An earlier program has crashed the kernel.
             return null;
         }
         // A regression is found by comparing two kernels, so it is not among the failures of one outcome. Look for the
         // value that the patched kernel has returned instead.
-        if (Regression.shownBy(outcome, failure)) {
+        if (Regression.isShownBy(outcome, failure)) {
             return this;
         }
         for (Failure found : outcome.allFailures()) {
@@ -215,7 +215,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
             }
         }
         // A failure that names no call may come from the leak check, so that check must work on the fixed kernel.
-        return after.completed() && (failure.call() > Failure.NO_CALL || checksLeaksAlike(fixed, failing));
+        return after.isCompleted() && (failure.call() > Failure.NO_CALL || checksLeaksAlike(fixed, failing));
     }
 
     /** Whether a call has the same result in two runs, and has met an injected failure in both or in neither. */
@@ -240,8 +240,8 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     /**
      * Runs the programs with the full leak check. Returns the failure as this kernel shows it, or null if it does not.
      */
-    public @Nullable Finding repeatedOn(Runner runner) {
-        return in(runOn(runner, Runner.LEAK_READINGS));
+    public @Nullable Finding reproduceOn(Runner runner) {
+        return findIn(runOn(runner, Runner.LEAK_READINGS));
     }
 
     /**
@@ -254,12 +254,12 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
 
     /** Like {@link #failsAlikeOn(Runner)}, with a given number of leak readings. */
     public boolean failsAlikeOn(Runner runner, int leakReadings) {
-        Finding same = in(runOn(runner, leakReadings));
+        Finding same = findIn(runOn(runner, leakReadings));
         if (same == null || same.failure.call() != failure.call()) {
             return false;
         }
         boolean leaksAsMuch = same.failure.amount() >= failure.amount();
-        boolean crashesAsWell = same.failure.crashed() || !failure.crashed();
+        boolean crashesAsWell = same.failure.includesCrash() || !failure.includesCrash();
         return leaksAsMuch && crashesAsWell;
     }
 }

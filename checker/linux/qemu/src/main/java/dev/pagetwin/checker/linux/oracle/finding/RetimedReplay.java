@@ -13,11 +13,11 @@ import java.util.List;
  * The result of replaying a {@link Finding} that was recorded on another build of the kernel. If the recorded failure
  * does not show at once, the replay tries the other timings that {@link Timing} offers.
  *
- * @param exact the outcome of the programs as they are
+ * @param outcomeAsRecorded the outcome of the programs as they are
  * @param failures the distinct failures that were seen. The recorded failure is first, if it was seen
- * @param variants how many other timings were tried
+ * @param variantsTried how many other timings were tried
  */
-public record RetimedReplay(Outcome exact, List<Finding> failures, int variants) {
+public record RetimedReplay(Outcome outcomeAsRecorded, List<Finding> failures, int variantsTried) {
     /**
      * Replays a finding. Runs its programs with every check, including the leak
      * check, and then tries other timings until one shows the recorded failure. Any other failure on the way is
@@ -37,15 +37,15 @@ public record RetimedReplay(Outcome exact, List<Finding> failures, int variants)
         List<Finding> found = new ArrayList<>();
         // The programs that run before the failing one may have failures of their own.
         for (int i = 0; i < finding.earlier().size(); i++) {
-            Finding part = finding.through(i);
+            Finding part = finding.endingWithProgram(i);
             collectNewFailures(part, runner.run(part.earlier(), part.program(), /* profile= */ false), found);
         }
-        Outcome exact = runner.check(finding.earlier(), finding.program(), Runner.LEAK_READINGS);
+        Outcome exact = runner.runWithLeakCheck(finding.earlier(), finding.program(), Runner.LEAK_READINGS);
         // code().within(wanted) is the wanted code that the last program has run.
         boolean reachesCode =
                 wanted.isEmpty() || !exact.trace().code().within(wanted).isEmpty();
         boolean reproduces = collectNewFailures(finding, exact, found);
-        boolean isWorthRetiming = !reproduces && !exact.crashed() && reachesCode;
+        boolean isWorthRetiming = !reproduces && !exact.hasCrashed() && reachesCode;
         long variantsTried = isWorthRetiming ? tryOtherTimings(runner, finding, found) : 0;
         // The recorded failure comes first, since false sorts before true.
         found.sort(Comparator.comparing(other -> !other.failure().sameAs(finding.failure())));
@@ -54,7 +54,7 @@ public record RetimedReplay(Outcome exact, List<Finding> failures, int variants)
 
     /** Runs variants until one shows the recorded failure. Adds to {@code found}, and returns how many have run. */
     private static long tryOtherTimings(Runner runner, Finding finding, List<Finding> found) {
-        long misses = Timing.variants(runner, finding, Timing.BUDGET)
+        long misses = Timing.variants(runner, finding, Timing.DEFAULT_BUDGET)
                 .takeWhile(variant -> !collectNewFailures(variant, variant.runOn(runner, Runner.LEAK_READINGS), found))
                 .count();
         // takeWhile() has not counted the variant that has shown the failure.

@@ -32,7 +32,7 @@ public record Signature(String title, SortedSet<String> prerequisites) {
     /** The signature of a failure of these programs. */
     public static Signature of(Failure failure, List<Program> programs) {
         SortedSet<String> prerequisites = new TreeSet<>();
-        if (!failure.source().inKernel()) {
+        if (!failure.source().hasKernelStack()) {
             programs.forEach(program -> prerequisites.addAll(prerequisites(program)));
         }
         return new Signature(failure.title(), prerequisites);

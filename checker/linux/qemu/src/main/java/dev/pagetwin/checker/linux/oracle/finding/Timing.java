@@ -33,7 +33,7 @@ public final class Timing {
      * The usual budget for each of the two phases of {@link #variants}. It suffices for all races of a minimised
      * program, but only for the last few races of a long program.
      */
-    public static final int BUDGET = 30_000;
+    public static final int DEFAULT_BUDGET = 30_000;
 
     /** When all calls are shifted together: the largest change of fail-nth, in allocations. */
     private static final int MAX_ALLOCATION_SHIFT = 3;
@@ -49,7 +49,7 @@ public final class Timing {
     /**
      * Whether timing affects a finding, that is, whether one of its calls has an argument that depends on the build.
      */
-    public static boolean affects(Finding finding) {
+    public static boolean dependsOnTiming(Finding finding) {
         return finding.programs().stream()
                 .flatMap(program -> program.calls().stream())
                 .anyMatch(Timing::isTimed);
@@ -93,11 +93,11 @@ public final class Timing {
         for (int program = finding.earlier().size(); program >= 0; program--) {
             // Only the last program of a finding can be retimed, so cut the finding off after this program.
             // The remaining programs are appended to each variant again.
-            Finding part = finding.through(program);
+            Finding part = finding.endingWithProgram(program);
             for (int call = part.program().calls().size() - 1; call >= 0; call--) {
                 int index = call;
                 groups.add(() ->
-                        withOneCallRetimed(runner, part, index, firstPhaseLimit).map(finding::startingWith));
+                        withOneCallRetimed(runner, part, index, firstPhaseLimit).map(finding::withFirstProgramsOf));
             }
         }
         groups.add(() -> withAllCallsShifted(finding).takeWhile(variant -> runner.cost() < secondPhaseLimit));
@@ -129,7 +129,7 @@ public final class Timing {
         List<Finding> variants = new ArrayList<>();
         for (int steps : shiftsBySize(maxSteps).toArray()) {
             for (int allocations : shiftsBySize(maxAllocations).toArray()) {
-                variants.add(finding.with(finding.program()
+                variants.add(finding.withLastProgram(finding.program()
                         .map(call -> shifted(call, Arg.FAIL_NTH, allocations))
                         .map(call -> shifted(call, Arg.DELAY, steps * DELAY_SHIFT_STEP))
                         .map(call -> shifted(call, Arg.RESUME, steps * DELAY_SHIFT_STEP))));
@@ -156,7 +156,7 @@ public final class Timing {
      * Returns a few variants that are closest to the recorded timing of the last program. A fail-nth goes up and down
      * by one. A delay moves to the previous and the next moment at which the call drops a lock on this kernel.
      */
-    public static List<Finding> nearest(Runner runner, Finding finding) {
+    public static List<Finding> nearestVariants(Runner runner, Finding finding) {
         List<Finding> variants = new ArrayList<>();
         for (int index = 0; index < finding.program().calls().size(); index++) {
             variants.addAll(new CallRetiming(runner, finding, index).nearest());
@@ -165,11 +165,11 @@ public final class Timing {
     }
 
     /** The variants in which another allocation fails. */
-    public static Stream<Finding> allocations(Runner runner, Finding finding) {
+    public static Stream<Finding> allocationVariants(Runner runner, Finding finding) {
         return IntStream.rangeClosed(0, finding.earlier().size())
-                .mapToObj(finding::through)
+                .mapToObj(finding::endingWithProgram)
                 .flatMap(part -> allocationsOfLastProgram(runner, part))
-                .map(finding::startingWith);
+                .map(finding::withFirstProgramsOf);
     }
 
     /** The variants in which another allocation fails, for each call of a finding's last program in turn. */

@@ -109,12 +109,12 @@ final class Attribution {
             while (deservesBuild(query, failures.contains(query))) {
                 if (kernelsBuilt == 0) {
                     // Show the verdict before the first build, which keeps the user waiting.
-                    context.progress().decided(report.listed().lastLine());
+                    context.progress().decided(report.resultWithAllNotes().lastLine());
                 }
                 testNextVersion(query, queries);
             }
         }
-        return report.explained(this::withCulprit, notes);
+        return report.withExplanations(this::withCulprit, notes);
     }
 
     /** Whether to build another kernel for a query. Only the bisection of a failure is always completed. */

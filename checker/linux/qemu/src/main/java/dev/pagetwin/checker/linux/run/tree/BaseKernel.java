@@ -64,7 +64,7 @@ final class BaseKernel {
             // setting.
             Map<Setting, String> refused = vm.refusedSettings(runner.vm());
             refused.forEach((setting, error) ->
-                    session.summary().line(Topic.BASE, "runs without --set " + setting + ": " + error));
+                    session.summary().note(Topic.BASE, "runs without --set " + setting + ": " + error));
             if (!refused.isEmpty()) {
                 // Drop the refused settings from the config, so that every runner of the base boots the same guest.
                 vm = vm.withSettings(vm.settings().stream()
@@ -74,7 +74,7 @@ final class BaseKernel {
             }
             return new BaseKernel(vm, runner, new DeletedLines(coverage, reversed), runner.bootErrors());
         } catch (GuestException | Runner.Crash e) {
-            session.summary().line(Topic.BASE, "does not boot: " + e.getMessage());
+            session.summary().note(Topic.BASE, "does not boot: " + e.getMessage());
             return null;
         }
     }

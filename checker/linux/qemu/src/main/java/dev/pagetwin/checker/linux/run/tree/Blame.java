@@ -71,7 +71,7 @@ final class Blame {
             for (TestResult difference : new FeatureComparison(pair).differences(run.features())) {
                 // A difference that passes is a feature that the series adds.
                 if (difference.verdict() == Verdict.PASS) {
-                    session.summary().line(Topic.NEW, difference.name() + " " + difference.message());
+                    session.summary().note(Topic.NEW, difference.name() + " " + difference.message());
                     continue;
                 }
                 results.add(explainFeature(difference, run.features()));
@@ -177,7 +177,7 @@ final class Blame {
     private TestResult withChangedLine(TestResult test) {
         boolean pointsIntoUsersTest = test.location() != null && test.counterexample() == null;
         return test.isNewFailure() && !pointsIntoUsersTest
-                ? PatchReport.atLine(test, "Divergence", coverage, /* suspect= */ hunk -> true)
+                ? PatchReport.withLikeliestLine(test, "Divergence", coverage, /* suspect= */ hunk -> true)
                 : test;
     }
 }

@@ -50,7 +50,7 @@ record ChangeBlame(KernelPair pair) {
         // Use a separate runner, so that these runs do not count towards the coverage of the series.
         try (Runner runner = new Runner(pair.patched().image())) {
             BitSet inLastCall = new BitSet();
-            if (runner.pauseAfter(/* earlier= */ null, ProgramSlice.through(example, lastCall - 1)).paused()) {
+            if (runner.pauseAfter(/* earlier= */ null, ProgramSlice.through(example, lastCall - 1)).isPaused()) {
                 runner.resume(example, /* unchecked= */ true)
                         .trace()
                         .code(lastCall, lastCall)
@@ -66,7 +66,7 @@ record ChangeBlame(KernelPair pair) {
         } catch (GuestException | Runner.Crash e) {
             pair.session()
                     .summary()
-                    .detail(Topic.SKIPPED, "the lines that ran in a behaviour change: " + e.getMessage());
+                    .detailNote(Topic.SKIPPED, "the lines that ran in a behaviour change: " + e.getMessage());
             return Hint.NONE;
         }
     }

@@ -67,7 +67,7 @@ record CoverageStage(KernelPair pair) {
                             executed,
                             pair.session().context());
         } catch (GuestException | Runner.Crash e) {
-            pair.session().summary().line(Topic.BASE, "has stopped while it ran the deleted lines: " + e.getMessage());
+            pair.session().summary().note(Topic.BASE, "has stopped while it ran the deleted lines: " + e.getMessage());
         }
         return results.plusRanOnBase(executed);
     }
@@ -89,7 +89,7 @@ record CoverageStage(KernelPair pair) {
         if (!couldChangeVerdict) {
             return earlier;
         }
-        session.summary().detail(Topic.BUDGET, "a further search of the base, for deleted lines that had not run");
+        session.summary().detailNote(Topic.BUDGET, "a further search of the base, for deleted lines that had not run");
         SeriesResults baseResults = searchBase(base, deletedCodeNotRun, earlier, budgets);
         SeriesResults results = earlier.plus(baseResults);
         if (baseResults.callsReachingPatch().isEmpty() || !session.canStillPass(results)) {
@@ -99,7 +99,7 @@ record CoverageStage(KernelPair pair) {
                 session.forFurtherSearch("for deleted lines", budgets.forKnownCode(Budgets.Purpose.DELETED_LINES, SEARCH_COUNT));
         SeriesResults patchedResults = pair.rebootAndSearch(furtherSession, budgets.indexingOfFurtherSearch(), results, baseResults.callsReachingPatch());
         List<TestResult> changes = furtherSession.summary().changes();
-        session.summary().addFurther(furtherSession.summary(), "for deleted lines", changes);
+        session.summary().addFurtherSearch(furtherSession.summary(), "for deleted lines", changes);
         // Of the second search's results, keep only the problems and the behaviour changes.
         SeriesResults onlyProblems = patchedResults.withTests(patchedResults.problems());
         return results.plus(onlyProblems).plusTests(changes);

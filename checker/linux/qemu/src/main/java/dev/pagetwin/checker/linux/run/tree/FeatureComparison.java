@@ -36,9 +36,9 @@ record FeatureComparison(KernelPair pair) {
         try (Runner prober = new Runner(pair.patched().image())) {
             // Release the booted guests, so that the new runner can reuse them.
             pair.patched().close();
-            return FeatureProbe.completes(prober, patchedFeatures, feature);
+            return FeatureProbe.probeCompletes(prober, patchedFeatures, feature);
         } catch (GuestException | Runner.Crash e) {
-            pair.session().summary().line(Topic.NOTE, "cannot tell whether " + feature + " is new: " + e.getMessage());
+            pair.session().summary().note(Topic.NOTE, "cannot tell whether " + feature + " is new: " + e.getMessage());
             return false;
         }
     }

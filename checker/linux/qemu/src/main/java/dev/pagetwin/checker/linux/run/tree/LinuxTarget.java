@@ -122,7 +122,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
 
     @Override
     public RunResult explore(ExploreRequest search, RunContext context) {
-        return run(context, run -> run.explore(search).written(context, request.verbose()));
+        return run(context, run -> run.explore(search).writeFileAndSummarise(context, request.verbose()));
     }
 
     @Override
@@ -132,14 +132,14 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
                 .map(KernelInputs::read)
                 .toList();
         debug.check(inputs);
-        return run(context, run -> run.replay(inputs, debug).listed());
+        return run(context, run -> run.replay(inputs, debug).resultWithAllNotes());
     }
 
     /** @throws BadInput if the file is not a kernel counterexample, or both it and the patch are standard input */
     @Override
     public RunResult shrink(Path file, RunContext context) {
         KernelInput.Calls calls = KernelInputs.readCalls(requireSeparateInput(file));
-        return run(context, run -> run.shrink(calls, file).listed());
+        return run(context, run -> run.shrink(calls, file).resultWithAllNotes());
     }
 
     /** Returns the path of a counterexample, after checking that it and the patch are not both standard input. */

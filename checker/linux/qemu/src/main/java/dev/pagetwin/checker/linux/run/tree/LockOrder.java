@@ -50,8 +50,8 @@ final class LockOrder {
         for (int i = 0; i < programs.size() && !run.context().stop().shouldStop(); i++) {
             run.context().progress().at("checking lock order", i, programs.size());
             Program program = programs.get(i);
-            Outcome outcome = runner.next(program, /* profile= */ false);
-            if (!outcome.crashed()) {
+            Outcome outcome = runner.runNext(program, /* profile= */ false);
+            if (!outcome.hasCrashed()) {
                 sinceBoot.add(program);
                 continue;
             }
@@ -93,7 +93,7 @@ final class LockOrder {
      */
     private List<Program> earlierProgramsNeededBy(Program failing, List<Program> earlier) {
         for (Program program : earlier) {
-            if (runner.run(List.of(program), failing, /* profile= */ false).crashed()) {
+            if (runner.run(List.of(program), failing, /* profile= */ false).hasCrashed()) {
                 return List.of(program);
             }
         }

@@ -59,8 +59,8 @@ final class LockdepStage {
     /** Says that lock order was not checked, if the series changes locking and has not failed. */
     void reportSkipped(SeriesResults results, String reason) {
         if (lockChange != null && session.canStillPass(results)) {
-            session.summary().line(Topic.SKIPPED, "lockdep, although the series changes " + lockChange + ": " + reason);
-            session.summary().caveat("lock order was not checked");
+            session.summary().note(Topic.SKIPPED, "lockdep, although the series changes " + lockChange + ": " + reason);
+            session.summary().addCaveat("lock order was not checked");
         }
     }
 
@@ -92,7 +92,7 @@ final class LockdepStage {
             if (session.canStillPass(lockdepResults)) {
                 reportCoverage(pair.coverage().measure(lockdepResults.ranOnPatched()), coverageWithoutLockdep);
             } else {
-                session.summary().line(Topic.LOCKDEP, "ran because of " + lockChange);
+                session.summary().note(Topic.LOCKDEP, "ran because of " + lockChange);
             }
             return earlier.plusTests(lockdepResults.tests());
         } catch (CompileError e) {
@@ -131,7 +131,7 @@ final class LockdepStage {
                 earlier,
                 (lockdepPair, run) -> tests.runThenSearch(
                         run, lockdepPair.forUserTests(run), () -> search(lockdepPair, run, earlier)));
-        session.summary().addFurther(lockdepSession.summary(), STAGE_LABEL, List.of());
+        session.summary().addFurtherSearch(lockdepSession.summary(), STAGE_LABEL, List.of());
         return lockdepResults.withTests(lockdepResults.problems().stream()
                 .map(test -> test.withDetail("with --lockdep\n" + test.detail()))
                 .toList());
@@ -147,23 +147,23 @@ final class LockdepStage {
             pair.search(run, /* index= */ null, SeriesResults.NONE, earlier.callsReachingPatch());
         }
         List<String> reportsOfBase = run.reportedBugs().stream()
-                .filter(bug -> bug.isKnown() && bug.finding().failure().crashed())
+                .filter(bug -> bug.isKnown() && bug.finding().failure().includesCrash())
                 .map(bug -> bug.finding().failure().title())
                 .distinct()
                 .toList();
         if (!reportsOfBase.isEmpty()) {
-            session.summary().line(Topic.LOCKDEP, "the base reports " + String.join("; ", reportsOfBase));
+            session.summary().note(Topic.LOCKDEP, "the base reports " + String.join("; ", reportsOfBase));
             // Lockdep turns itself off at its first report, and a program ends at any report.
-            session.summary().caveat("lock order was not checked in programs on which the base warns or crashes");
+            session.summary().addCaveat("lock order was not checked in programs on which the base warns or crashes");
         }
     }
 
     /** Says how much of the patch has run with lockdep, and whether that is less than without it. */
     private void reportCoverage(CoverageReport withLockdep, CoverageReport without) {
-        session.summary().line(Topic.LOCKDEP, "ran because of " + lockChange + "; with it, " + withLockdep.linesRan());
+        session.summary().note(Topic.LOCKDEP, "ran because of " + lockChange + "; with it, " + withLockdep.linesRan());
         long uncheckedLines = withLockdep.count(Status.NEVER_RAN) - without.count(Status.NEVER_RAN);
         if (uncheckedLines > 0) {
-            session.summary().caveat("lock order was not checked in " + Phrases.count(uncheckedLines, "changed line"));
+            session.summary().addCaveat("lock order was not checked in " + Phrases.count(uncheckedLines, "changed line"));
         }
     }
 }

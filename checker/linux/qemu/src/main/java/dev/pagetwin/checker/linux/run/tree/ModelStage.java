@@ -27,7 +27,7 @@ record ModelStage(ModelCheck model, KernelSummary summary) {
                 break;
             }
             if (failures.stream().anyMatch(context::fails)) {
-                summary.line(Topic.MODEL, nameOf(path) + " did not run: the series has failed already");
+                summary.note(Topic.MODEL, nameOf(path) + " did not run: the series has failed already");
             } else {
                 failures.addAll(check(path, tree, series, context));
             }
@@ -45,20 +45,20 @@ record ModelStage(ModelCheck model, KernelSummary summary) {
             return result.tests().stream().filter(TestResult::isNewFailure).toList();
         } catch (Unsupported e) {
             String reason = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
-            summary.line(Topic.MODEL, file + " did not run: " + reason);
-            summary.caveat(file + " did not run in the model");
+            summary.note(Topic.MODEL, file + " did not run: " + reason);
+            summary.addCaveat(file + " did not run in the model");
             return List.of();
         }
     }
 
     private void describe(String file, RunResult result) {
-        result.summary().forEach(line -> summary.line(Topic.MODEL, line));
+        result.summary().forEach(line -> summary.note(Topic.MODEL, line));
         for (TestResult test : result.tests()) {
             if (test.known()) {
-                summary.line(Topic.KNOWN, file + " in the model: " + test.message() + " (the base fails too)");
+                summary.note(Topic.KNOWN, file + " in the model: " + test.message() + " (the base fails too)");
             } else if (test.isInconclusive()) {
-                summary.line(Topic.MODEL, test.message());
-                summary.caveat(file + " ran only partly in the model");
+                summary.note(Topic.MODEL, test.message());
+                summary.addCaveat(file + " ran only partly in the model");
             }
         }
     }

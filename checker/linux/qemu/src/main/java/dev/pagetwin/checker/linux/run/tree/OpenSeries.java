@@ -66,7 +66,7 @@ final class OpenSeries implements OpenKernel {
         return run(
                 tests,
                 context,
-                (linuxRun, compiledTests) -> linuxRun.run(compiledTests).brief());
+                (linuxRun, compiledTests) -> linuxRun.run(compiledTests).resultWithMajorNotes());
     }
 
     /**
@@ -103,7 +103,7 @@ final class OpenSeries implements OpenKernel {
             List<TestResult> modelFailures =
                     new ModelStage(target.model(), summary).run(request.tree(), series, context);
             return checkKernels(series, userTests, modelFailures, context, summary)
-                    .written(givenContext, request.verbose());
+                    .writeFileAndSummarise(givenContext, request.verbose());
         } catch (SetupException e) {
             throw asCommandError(e, context);
         } finally {
@@ -121,7 +121,7 @@ final class OpenSeries implements OpenKernel {
         List<TestResult> fatalModelFailures =
                 modelFailures.stream().filter(context::fails).toList();
         if (!fatalModelFailures.isEmpty() && target.request().failFast()) {
-            summary.line(Topic.KERNEL, "not built, because of --fail-fast");
+            summary.note(Topic.KERNEL, "not built, because of --fail-fast");
             return summary.report(modelFailures, context, NO_PASS_MESSAGE);
         }
         // Tell the user about these failures now, since the build takes long.
@@ -140,7 +140,7 @@ final class OpenSeries implements OpenKernel {
                 throw e;
             }
             // The build was interrupted, or this host cannot do it. The failures on the model are reported anyway.
-            String.valueOf(e.getMessage()).lines().forEach(line -> summary.line(Topic.KERNEL, "not built: " + line));
+            String.valueOf(e.getMessage()).lines().forEach(line -> summary.note(Topic.KERNEL, "not built: " + line));
             return summary.report(modelFailures, context, NO_PASS_MESSAGE);
         }
         return run.check(tests);
@@ -168,8 +168,8 @@ final class OpenSeries implements OpenKernel {
         summary.namePatch(series.title());
         int patches = series.patches().size();
         String size = patches + (patches == 1 ? " patch" : " patches");
-        summary.line(Topic.SERIES, patches == 0 ? "none: testing the tree itself" : series.description() + ", " + size);
-        series.notes().forEach(note -> summary.line(Topic.SERIES, note));
+        summary.note(Topic.SERIES, patches == 0 ? "none: testing the tree itself" : series.description() + ", " + size);
+        series.notes().forEach(note -> summary.note(Topic.SERIES, note));
     }
 
     /** The compiler of user programs and selftests for one version of the tree. */

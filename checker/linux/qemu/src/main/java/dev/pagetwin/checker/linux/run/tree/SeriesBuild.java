@@ -55,10 +55,10 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
     }
 
     private void reportBrokenBase(BadInput baseError) {
-        summary.line(Topic.BASE, "does not build, so failures cannot be blamed on the series");
-        baseError.lines().forEach(line -> summary.line(Topic.BASE, line));
-        summary.caveat("the base does not build");
-        summary.line(Topic.BASE, "without a base, warnings and the patches before the last are not checked");
+        summary.note(Topic.BASE, "does not build, so failures cannot be blamed on the series");
+        baseError.lines().forEach(line -> summary.note(Topic.BASE, line));
+        summary.addCaveat("the base does not build");
+        summary.note(Topic.BASE, "without a base, warnings and the patches before the last are not checked");
     }
 
     /**
@@ -85,17 +85,17 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
         if (base != null) {
             builder.middlePatches(series, base, patched).forEach(this::reportMiddlePatch);
             List<Warning> warnings = builder.newWarnings(series, base, patched);
-            warnings.forEach(warning -> summary.line(Topic.WARNING, warning.text()));
+            warnings.forEach(warning -> summary.note(Topic.WARNING, warning.text()));
             if (!warnings.isEmpty()) {
-                summary.caveat(Phrases.count(warnings.size(), "new compiler warning"));
+                summary.addCaveat(Phrases.count(warnings.size(), "new compiler warning"));
             }
         }
-        summary.detail(Topic.BUILD, "Image " + Digest.of(patched.imageBytes()));
+        summary.detailNote(Topic.BUILD, "Image " + Digest.of(patched.imageBytes()));
         if (base != null) {
-            summary.detail(Topic.BUILD, "Image " + Digest.of(base.imageBytes()) + " of the base");
+            summary.detailNote(Topic.BUILD, "Image " + Digest.of(base.imageBytes()) + " of the base");
         }
-        summary.detail(Topic.TOOLS, "kernel: " + target.setup().toolchain().version());
-        summary.line(Topic.CONFIG, describeConfig(patched));
+        summary.detailNote(Topic.TOOLS, "kernel: " + target.setup().toolchain().version());
+        summary.note(Topic.CONFIG, describeConfig(patched));
         return new BuiltSeries(target, series, builder, base, patched);
     }
 
@@ -107,15 +107,15 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
             String tested = patch.files() == 0
                     ? "no file needed a test of its own"
                     : "no error in " + Phrases.count(patch.files(), "file") + " with -fsyntax-only";
-            summary.detail(Topic.BUILD, name + ": " + tested + "; not linked");
+            summary.detailNote(Topic.BUILD, name + ": " + tested + "; not linked");
             return;
         }
         boolean isBroken = patch.status() == MiddlePatch.Status.BROKEN;
         Topic topic = isBroken ? Topic.BROKEN : Topic.SKIPPED;
         if (isBroken) {
-            summary.caveat(number + " does not compile");
+            summary.addCaveat(number + " does not compile");
         }
-        summary.line(topic, name + (isBroken ? ": does not compile" : ": not compiled"));
+        summary.note(topic, name + (isBroken ? ": does not compile" : ": not compiled"));
         // The terminal gets only the compiler's first error, or all output if no line has an error. The complete report
         // gets every line.
         List<String> firstError = patch.output().stream()
@@ -124,9 +124,9 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
                 .toList();
         for (String line : patch.output()) {
             if (firstError.isEmpty() || firstError.contains(line)) {
-                summary.line(topic, line);
+                summary.note(topic, line);
             } else {
-                summary.detail(topic, line);
+                summary.detailNote(topic, line);
             }
         }
     }

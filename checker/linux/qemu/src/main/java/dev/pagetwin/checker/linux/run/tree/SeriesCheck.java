@@ -49,7 +49,7 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
 
     /** The report on a series that is not worth a search. */
     KernelReport reportWithoutBoot() {
-        session.summary().line(Topic.KERNEL, "Linux " + session.kernels().patched().release() + ", not booted");
+        session.summary().note(Topic.KERNEL, "Linux " + session.kernels().patched().release() + ", not booted");
         return new SeriesReporter(session).report(
                 modelFailures,
                 coverage.measureLinesOnly(new BitSet()),
@@ -59,7 +59,7 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
     /** Runs all stages, and returns the report. */
     KernelReport run(UserTests tests, Guests guests) {
         // Tell the user if changed lines depend on a page table layout that this kernel does not use.
-        coverage.pageTableLayoutAdvice().forEach(note -> session.summary().line(Topic.LAYOUT, note));
+        coverage.pageTableLayoutAdvice().forEach(note -> session.summary().note(Topic.LAYOUT, note));
         KernelPair pair = KernelPair.bootForSearch(session, coverage, guests);
         CoverageStage coverageStage = new CoverageStage(pair);
         LockdepStage lockdep = new LockdepStage(session);
@@ -94,7 +94,7 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
     /** Runs the user's tests and the main search. If the kernel has lockdep, the lock order is checked too. */
     private void runFirstSearch(KernelPair pair, KernelRun run, UserTests tests, Budgets budgets) {
         if (session.request().failFast() && hasFailingFeatureDifference(pair, run)) {
-            session.summary().line(Topic.SKIPPED, "the search, because of --fail-fast");
+            session.summary().note(Topic.SKIPPED, "the search, because of --fail-fast");
             return;
         }
         tests.runThenSearch(

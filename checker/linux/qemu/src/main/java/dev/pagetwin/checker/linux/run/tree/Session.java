@@ -40,7 +40,7 @@ record Session(
     /** The session of a further search, with its own summary and progress. {@code --resume} does not save it. */
     Session forFurtherSearch(String name, Budget budget) {
         RunContext own = context.withBudget(budget).withProgress(OverallProgress.restartedFor(context, name));
-        return new Session(kernels, own, settings.withoutResume(), summary.further(), attribution);
+        return new Session(kernels, own, settings.withoutResume(), summary.forFurtherSearch(), attribution);
     }
 
     Session withBudget(Budget budget) {

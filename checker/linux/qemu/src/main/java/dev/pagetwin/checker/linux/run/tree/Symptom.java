@@ -33,7 +33,7 @@ interface Symptom {
         return kernel -> {
             // The program may also meet an unrelated bug of the base.
             RetimedReplay replay = RetimedReplay.of(kernel, finding);
-            return badIf(Regression.shownBy(replay.exact(), finding.failure())
+            return badIf(Regression.isShownBy(replay.outcomeAsRecorded(), finding.failure())
                     || replay.failures().stream()
                             .anyMatch(found -> found.failure().sameAs(finding.failure())));
         };

@@ -34,12 +34,12 @@ record ProbeRuns(Worker worker, Program program, int callsAtSnapshot, int observ
         // Run the calls up to the snapshot, or restore the snapshot if it exists already.
         boolean isAtSnapshot = startedFromSnapshot
                 && runner.pauseAfter(/* earlier= */ null, program.first(callsAtSnapshot))
-                        .paused();
+                        .isPaused();
         if (!isAtSnapshot) {
             runner.reset(program.setup());
         }
         Outcome outcome = runner.resume(probing, /* unchecked= */ true);
-        if (outcome.crashed()) {
+        if (outcome.hasCrashed()) {
             worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
         }
         return outcome;

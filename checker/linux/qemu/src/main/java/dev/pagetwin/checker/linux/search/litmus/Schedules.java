@@ -45,7 +45,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
             worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
             counter.countRun( outcome.trace());
             Program programWithOutcome = programs.get(i);
-            if (outcome.failure() == null && outcome.abandoned() == null && needsSettledRun(programWithOutcome)) {
+            if (outcome.failure() == null && outcome.whyAbandoned() == null && needsSettledRun(programWithOutcome)) {
                 programWithOutcome =
                         new Program(programWithOutcome.setup().with(Arg.SETTLED, true), programWithOutcome.calls());
                 outcome = worker.runWhole(programWithOutcome);
@@ -91,10 +91,10 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
     private void addAnswer(Worker worker, Program program, Outcome outcome, BitSet executed) {
         List<JobResult.Answered> answers = worker.result().answers();
         Trace trace = outcome.trace();
-        if (outcome.failure() != null || outcome.abandoned() != null) {
+        if (outcome.failure() != null || outcome.whyAbandoned() != null) {
             worker.count(
                     CounterGroup.NO_OUTCOME,
-                    outcome.failure() != null ? "failed" : "ended early: " + outcome.abandoned(),
+                    outcome.failure() != null ? "failed" : "ended early: " + outcome.whyAbandoned(),
                     1);
             // The run has no outcome. An empty answer with a count of 0 still records the code that it ran.
             answers.add(new JobResult.Answered(program, new RunOutcome(List.of()), 0, codeOfCalls(trace)));

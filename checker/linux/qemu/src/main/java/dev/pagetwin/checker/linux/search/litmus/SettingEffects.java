@@ -57,7 +57,7 @@ final class SettingEffects {
         boolean meansToSwap = namesSwap || pagesOutToDevice;
         boolean needsCounters = meansToSwap || JUDGED_BY_COUNTERS.stream().anyMatch(setup::has);
 
-        if (needsCounters && !runner.run(program).crashed()) {
+        if (needsCounters && !runner.run(program).hasCrashed()) {
             EventCounts events = new EventCounts(runner.vm());
             // This kernel has no event counters, so nothing more can be judged.
             if (!events.areCounted()) {

@@ -61,7 +61,7 @@ final class UnsteadyFacts {
     }
 
     private void recordOutcome(KernelOutcomes kernel, Outcome run) {
-        if (run.failure() != null || run.abandoned() != null) {
+        if (run.failure() != null || run.whyAbandoned() != null) {
             return;
         }
         // A disturbance puts calls of its own first.

@@ -136,7 +136,7 @@ final class KernelCexParser {
         Failure.Source source = parseEnum(Failure.Source.values(), readField("oracle"));
         // Only the kind, the subject and the rule of this Failure are used; the title encodes them. The title of a
         // crash may name the task that crashed, and that name is removed first.
-        Failure parsedTitle = Failure.titled(source, Headlines.withoutTask(readField("failure")));
+        Failure parsedTitle = Failure.parseTitle(source, Headlines.withoutTask(readField("failure")));
         int call = readNumber("call", program.calls().size());
         String message = readField("message");
         int amount = source == Failure.Source.LEAK ? readNumber("amount", MAX_LEAK_AMOUNT) : 0;

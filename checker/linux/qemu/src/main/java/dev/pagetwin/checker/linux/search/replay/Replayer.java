@@ -79,14 +79,14 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
         Finding recorded = cex.finding();
         RetimedReplay replay = RetimedReplay.of(runner, recorded, wanted);
         List<Finding> failures = new ArrayList<>(replay.failures());
-        Finding regression = regression(recorded, replay.exact());
+        Finding regression = regression(recorded, replay.outcomeAsRecorded());
         if (regression != null) {
             failures.add(0, regression);
         }
-        String otherTimingsNote = replay.variants() == 0
+        String otherTimingsNote = replay.variantsTried() == 0
                 ? ""
-                : "; tried " + Phrases.count(replay.variants(), "other value") + " of delay or fail-nth";
-        return failures.isEmpty() ? resultWithoutFailure(cex, replay.exact(), otherTimingsNote) : new Result(ReplayEnd.DIVERGED, "", failures);
+                : "; tried " + Phrases.count(replay.variantsTried(), "other value") + " of delay or fail-nth";
+        return failures.isEmpty() ? resultWithoutFailure(cex, replay.outcomeAsRecorded(), otherTimingsNote) : new Result(ReplayEnd.DIVERGED, "", failures);
     }
 
     /**
@@ -112,9 +112,9 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
     private @Nullable Finding regression(Finding recorded, Outcome outcome) {
         Runner unpatched = base;
         if (unpatched == null) {
-            return Regression.shownBy(outcome, recorded.failure()) ? recorded : null;
+            return Regression.isShownBy(outcome, recorded.failure()) ? recorded : null;
         }
-        return Finding.regression(runner, unpatched, recorded.earlier(), recorded.program());
+        return Finding.findRegression(runner, unpatched, recorded.earlier(), recorded.program());
     }
 
     /**
@@ -124,7 +124,7 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
      * @param otherTimingsNote the end of the message, which says how many other timings were tried
      */
     private Result resultWithoutFailure(KernelCex cex, Outcome outcome, String otherTimingsNote) {
-        String abandoned = outcome.abandoned();
+        String abandoned = outcome.whyAbandoned();
         if (!kernel.countsSlabs() && recordsSlabLeak(cex)) {
             return new Result(ReplayEnd.NOT_APPLICABLE, NO_SLABS);
         }

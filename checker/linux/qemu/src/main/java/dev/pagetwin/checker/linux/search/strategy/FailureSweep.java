@@ -58,7 +58,7 @@ record FailureSweep(State from, Move move, long randomSeed, TransitionChecks che
             if (outcome != null) {
                 worker.count(Counter.INJECTED, 1);
             }
-            if (outcome == null || outcome.crashed()) {
+            if (outcome == null || outcome.hasCrashed()) {
                 return;
             }
         }

@@ -84,13 +84,13 @@ record PagingJob(List<Program> programs) implements Job {
             Outcome ours = worker.runWhole(programs.get(i));
             Failure failure = ours.failure();
             MeteredKernel base = worker.base();
-            worker.count(Counter.CHECKED_FOR_PAGING, ours.abandoned() == null ? 1 : 0);
+            worker.count(Counter.CHECKED_FOR_PAGING, ours.whyAbandoned() == null ? 1 : 0);
             if (base == null || failure == null || !failure.isRelativeToBase()) {
                 worker.reportFailures(/* earlier= */ List.of(), ours, /* theirs= */ null);
                 continue;
             }
             Outcome theirs = base.runner().run(ours.program());
-            worker.count(Counter.PAGING_BROKEN_ON_BASE, theirs.completed() ? 0 : 1);
+            worker.count(Counter.PAGING_BROKEN_ON_BASE, theirs.isCompleted() ? 0 : 1);
             worker.checkForRegression(ours, theirs);
         }
     }

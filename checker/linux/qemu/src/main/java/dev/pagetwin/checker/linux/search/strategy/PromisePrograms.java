@@ -91,7 +91,7 @@ final class PromisePrograms implements Source {
             if (hasCallToRefuse && worker.kernels().patch().isRunBy(outcome.trace().code())) {
                 LeakCheck.runAndCheck(worker, List.of(program));
             }
-            worker.count(CounterGroup.PROMISE, promise.name(), outcome.judged());
+            worker.count(CounterGroup.PROMISE, promise.name(), outcome.judgedCalls());
             worker.count(
                     CounterGroup.BROKEN_PROMISE,
                     promise.name(),
@@ -115,7 +115,7 @@ final class PromisePrograms implements Source {
          */
         private static void compareTaggedCall(Worker worker, Outcome patched, Runner base) {
             Outcome unpatched = base.run(patched.program());
-            boolean differs = Regression.between(unpatched, patched) != null;
+            boolean differs = Regression.findBetween(unpatched, patched) != null;
             // If the base also refuses the untagged address, the call is new in the patch, which is no regression.
             boolean newCall = differs && !Regression.allCallsSucceed(base.run(TaggedCalls.untagged(patched.program())));
             if (!newCall) {

@@ -85,7 +85,7 @@ record RaceRunner(Worker worker, State state, Dice dice) {
         Trace.Completion first = outcome.trace().completion(race.firstCallNumber());
         Trace.Completion second = outcome.trace().completion(race.firstCallNumber() + 1);
         // "Paused" means that the program has run to its end.
-        if (outcome.paused() && first != null && second != null && interrupted != null) {
+        if (outcome.isPaused() && first != null && second != null && interrupted != null) {
             countOverlap(race, first, second);
             addSchedule(race, outcome, interrupted);
         }

@@ -70,7 +70,7 @@ final class TransitionJudge {
      */
     Outcome addMiss(MadeCall call) {
         Outcome outcome = call.outcome;
-        boolean mayRegress = Regression.possible(outcome, callNumber) && worker.kernels().patch().isRunBy(outcome.trace().code());
+        boolean mayRegress = Regression.needsRunOnBase(outcome, callNumber) && worker.kernels().patch().isRunBy(outcome.trace().code());
         Result result = judgeWithBaseIf(mayRegress, outcome);
         addToResult(call.transition.withResult(result == Result.PASSED ? Result.MISSED_PATCH : result), call.code, NO_KEY);
         return outcome;
@@ -89,11 +89,11 @@ final class TransitionJudge {
         Program program = observesPages ? call.after.programWithPageReport() : call.after.program();
         Outcome ours = call.outcome;
         // The program of a transition without a call has included the read-back already.
-        if (unjudged.hasCall() && ours.paused()) {
+        if (unjudged.hasCall() && ours.isPaused()) {
             ours = worker.tested().resume(stateProgram, program.then(call.after.readBack()));
         }
         // Some outcomes, such as an early end, are a bug only if the base does better.
-        boolean needsVerdictOfBase = Regression.possible(ours, unjudged.hasNoCall() ? 1 : callNumber);
+        boolean needsVerdictOfBase = Regression.needsRunOnBase(ours, unjudged.hasNoCall() ? 1 : callNumber);
 
         List<PageState> pages = List.of();
         Outcome theirs = null;
@@ -115,7 +115,7 @@ final class TransitionJudge {
         Result result = judgeWithBaseIf(needsVerdictOfBase, ours);
         Transition transition = unjudged.withObservations(result, reach, pages, /* foundDifferences= */ List.of());
         addToResult(transition, call.code, needsKey ? call.after.stateDigest(pages) : NO_KEY);
-        if (theirs != null && result == Result.PASSED && theirs.paused()) {
+        if (theirs != null && result == Result.PASSED && theirs.isPaused()) {
             addPageDifference(transition, call.after, ours, theirs);
         }
         return ours;
@@ -133,7 +133,7 @@ final class TransitionJudge {
         MeteredKernel.Observed theirs = base.observe(/* earlier= */ null, stateProgram, program);
         Transition transition = unjudged.withResult(judge(ours.outcome(), theirs.outcome()));
         // A run that ends early has not read the later observables.
-        if (ours.outcome().completed() && theirs.outcome().completed()) {
+        if (ours.outcome().isCompleted() && theirs.outcome().isCompleted()) {
             List<Behaviour.Difference> differences = ours.behaviour().differencesFrom(theirs.behaviour());
             Reach reach = unjudged.reach();
             if (unjudged.ranPatch() && unjudged.hasCall()) {
@@ -170,12 +170,12 @@ final class TransitionJudge {
         if (ours.failure() != null) {
             return Result.FAILED;
         }
-        return ours.paused() ? Result.PASSED : Result.ABANDONED;
+        return ours.isPaused() ? Result.PASSED : Result.ABANDONED;
     }
 
     /** Whether an outcome has a failure that may be a security bug. */
     private static boolean isSensitive(Outcome outcome) {
-        return outcome.failures().stream().anyMatch(Failure::sensitive);
+        return outcome.failures().stream().anyMatch(Failure::mayBeSecurityBug);
     }
 
     /**

@@ -68,7 +68,7 @@ public final class TransitionTester {
         }
         TransitionTester tester = new TransitionTester(worker, state, space);
         Outcome outcome = worker.tested().enter(tester.stateProgram);
-        if (outcome.paused()) {
+        if (outcome.isPaused()) {
             return tester;
         }
         Program program = space.program(List.of(Move.NO_CALL.call()));

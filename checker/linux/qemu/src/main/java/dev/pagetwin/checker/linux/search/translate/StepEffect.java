@@ -42,7 +42,7 @@ record StepEffect(String step, Kind kind, int call, int page) {
         return switch (kind) {
             case RECLAIMED -> (after[page] & TYPE_MASK) == 0;
             case MIGRATED -> before != null && ((before[page] ^ after[page]) & FRAME_MASK) != 0;
-            case CONTPTE -> PageTables.contiguous(after[page]);
+            case CONTPTE -> PageTables.isContiguous(after[page]);
             case PMD -> (after[page] & TYPE_MASK) == TYPE_BLOCK;
         };
     }

@@ -69,7 +69,7 @@ public final class StepReplay {
         if (failure != null) {
             return new Result(ReplayEnd.DIVERGED, failure.text(), new Finding(outcome.program(), failure));
         }
-        String abandoned = outcome.abandoned();
+        String abandoned = outcome.whyAbandoned();
         if (abandoned != null) {
             return skip(abandoned);
         }
@@ -83,13 +83,13 @@ public final class StepReplay {
             return skip("it needs CONFIG_SLUB_DEBUG to count saved tags");
         }
         List<String> tested = new ArrayList<>(script.caveats);
-        tested.add(0, outcome.judged() + " calls as specified" + (checksLeaks ? ", no leak" : ""));
+        tested.add(0, outcome.judgedCalls() + " calls as specified" + (checksLeaks ? ", no leak" : ""));
         return new Result(ReplayEnd.COMPLETED, String.join("; ", tested), /* finding= */ null);
     }
 
     /** Runs a program and, if it passes and has only small pages, runs it again on a nearly full swap device. */
     private static Outcome run(Runner runner, Capabilities kernel, Program program, boolean checksLeaks) {
-        Outcome outcome = checksLeaks ? runner.check(program) : runner.run(program);
+        Outcome outcome = checksLeaks ? runner.runWithLeakCheck(program) : runner.run(program);
         Call setup = program.setup();
         boolean hasOnlySmallPages = !setup.has(Arg.ORDER) && !setup.has(Arg.HUGETLB);
         if (outcome.failure() == null && kernel.has(Feature.LOOP) && hasOnlySmallPages) {

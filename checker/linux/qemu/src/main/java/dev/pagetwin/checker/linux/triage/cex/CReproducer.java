@@ -70,7 +70,7 @@ public final class CReproducer {
                     "The check holds for what earlier calls observed in the recorded run. If a race or a failed allocation"
                             + " changes that, the value may be legal: pagetwin linux replay judges the whole run.");
         }
-        if (failure.sensitive()) {
+        if (failure.mayBeSecurityBug()) {
             notes.add(KernelCexText.SECURITY_ADVICE);
         }
         return source(tables, notes);

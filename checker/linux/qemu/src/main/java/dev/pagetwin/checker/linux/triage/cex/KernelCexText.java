@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * for each thread.
  */
 public final class KernelCexText {
-    /** The advice for a failure that is {@link Failure#sensitive()}. */
+    /** The advice for a failure that is {@link Failure#mayBeSecurityBug()}. */
     public static final String SECURITY_ADVICE =
             "If a released kernel fails like this, it may be a security bug. Do not publish the"
                     + " program; see Documentation/process/security-bugs.rst.";
@@ -138,7 +138,7 @@ public final class KernelCexText {
 
     /** The warning not to publish, if the failure may be a security bug. */
     private static List<String> securityAdvice(Failure failure) {
-        return failure.sensitive()
+        return failure.mayBeSecurityBug()
                 ? Stream.concat(Stream.of(""), wrap("", SECURITY_ADVICE).stream()).toList()
                 : List.of();
     }

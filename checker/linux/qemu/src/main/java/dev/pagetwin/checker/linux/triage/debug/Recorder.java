@@ -87,7 +87,7 @@ public final class Recorder {
     static boolean runEarlierPrograms(Runner runner, List<Program> programs) {
         runner.reset(programs.get(0).setup());
         for (Program earlier : programs.subList(0, programs.size() - 1)) {
-            if (runner.next(earlier, /* profile= */ false).crashed()) {
+            if (runner.runNext(earlier, /* profile= */ false).hasCrashed()) {
                 return false;
             }
         }

@@ -38,7 +38,7 @@ final class VisibleDamage {
             CTemplates.templatesFor(call);
         }
         for (Program longer : continuations(cex.finding().program())) {
-            Failure wrong = runner.run(longer).observed(cex.pageSize());
+            Failure wrong = runner.run(longer).findWrongValue(cex.pageSize());
             if (wrong != null && wrong.mismatch() != null) {
                 return new KernelCex(cex.kernel(), cex.pageSize(), cex.replay(), new Finding(longer, wrong));
             }

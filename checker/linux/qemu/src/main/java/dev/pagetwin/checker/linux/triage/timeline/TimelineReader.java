@@ -222,8 +222,8 @@ final class TimelineReader {
         Trace trace = vm.runTo(reading, pause.lastCall() + probes.size(), /* profile= */ false);
         // The runner has not judged this run, so check here whether it has read a wrong value.
         Outcome unjudged = new Outcome(reading, trace, /* judged= */ 0, List.of(), /* abandoned= */ null);
-        Failure wrong = unjudged.observed(vm.pageSize());
-        mayShowSecurityBug |= wrong != null && wrong.sensitive();
+        Failure wrong = unjudged.findWrongValue(vm.pageSize());
+        mayShowSecurityBug |= wrong != null && wrong.mayBeSecurityBug();
         Map<PageAddress, Content> contents = new HashMap<>();
         callNumbers.forEach((address, call) -> {
             Trace.Completion completion = trace.completion(call);

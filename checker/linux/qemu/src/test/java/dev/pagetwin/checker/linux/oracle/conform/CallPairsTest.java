@@ -103,7 +103,7 @@ class CallPairsTest {
             return differs(program + "\nends early");
         }
         for (Finding finding : failures) {
-            if (finding.failure().sensitive()) {
+            if (finding.failure().mayBeSecurityBug()) {
                 return differs("a pair fails with " + finding.failure().title());
             }
             if (known.stream().noneMatch(bug -> bug.covers(finding.signature()))) {

@@ -100,7 +100,7 @@ class ConformanceTest {
         assertThat(verdictOf(report)).isEqualTo(Verdict.FAIL);
         assertThat(report.lines(Colours.PLAIN))
                 .contains("difference: " + NO_SAVED_TAGS + " (1 call)", "  model      " + SWAPPED);
-        assertThat(report.states())
+        assertThat(report.stateLines())
                 .contains(
                         "Linux  swap-entry no-folio exclusive swap-count=1", "model  " + SWAPPED, "both   " + WRITABLE);
         assertThat(verdictOf(new ConformanceReport(search.results(), listed(null)))).isEqualTo(Verdict.PASS);
@@ -178,7 +178,7 @@ class ConformanceTest {
     @Test
     void aListedDifferenceFailsIfTheModelHasNotMetItsLimit() {
         Conformance search = afterStore("madvise.pageout", SWAPPED.with(Flag.SAVED_TAGS, false));
-        assertThat(new ConformanceReport(search.results(), listed(PlanLimit.SHORT_RECLAIM)).unlisted())
+        assertThat(new ConformanceReport(search.results(), listed(PlanLimit.SHORT_RECLAIM)).unexplainedTitles())
                 .containsExactly(NO_SAVED_TAGS);
     }
 
@@ -225,7 +225,7 @@ class ConformanceTest {
     }
 
     private static Map<Sighting, String> sightings(String calls, AbstractPage... shown) {
-        return afterStore(calls, shown).results().arrows("6.12").programs();
+        return afterStore(calls, shown).results().arrowsSeenOnLinux("6.12").programs();
     }
 
     @Test

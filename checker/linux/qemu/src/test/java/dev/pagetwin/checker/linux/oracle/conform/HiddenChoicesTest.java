@@ -72,7 +72,7 @@ class HiddenChoicesTest {
             runner.run(Program.parse("setup pages=2 mglru=yes; mmap len=2; store len=2 data=1; reclaim len=1"));
 
             assertThat(new EventCounts(runner.vm()).inVmstat("pgscan_anon")).isTrue();
-            assertThat(runner.read("/sys/kernel/mm/transparent_hugepage/khugepaged/defrag")
+            assertThat(runner.readFile("/sys/kernel/mm/transparent_hugepage/khugepaged/defrag")
                             .text())
                     .isEqualTo("1\n");
         }

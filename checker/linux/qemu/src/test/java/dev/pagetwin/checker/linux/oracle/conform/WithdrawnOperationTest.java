@@ -53,7 +53,7 @@ class WithdrawnOperationTest {
                 .orElseThrow();
         Conformance conformance = new Conformance(linux, new UsualChoices(model, /* isLinux73= */ true), Progress.NONE);
         conformance.search(new KernelWorkload(
-                name, workload.start(), workload.calls(), 3, workload.everyPolicy(), /* recorded= */ false));
-        return ConformanceReport.of(conformance, LinuxRelease.LINUX_7_3).unlisted();
+                name, workload.start(), workload.calls(), 3, workload.allowsEveryPolicy(), /* recorded= */ false));
+        return ConformanceReport.of(conformance, LinuxRelease.LINUX_7_3).unexplainedTitles();
     }
 }

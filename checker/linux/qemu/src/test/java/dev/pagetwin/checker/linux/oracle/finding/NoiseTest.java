@@ -23,7 +23,7 @@ class NoiseTest {
     private Noise.Sighting losesData(String kernel, Disturbance disturbance) {
         runs++;
         Outcome outcome = new Runner(FakeKernel.parse(kernel)).run(disturbance.delay(PROGRAM));
-        return outcome.crashed() ? Noise.Sighting.UNKNOWN : Noise.Sighting.of(outcome.failure() != null);
+        return outcome.hasCrashed() ? Noise.Sighting.UNKNOWN : Noise.Sighting.of(outcome.failure() != null);
     }
 
     private Noise.Decision<Disturbance> decide(String patched, String base, int repeats, Stop stop) {

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SignatureTest {
     private static Signature of(Failure.Source source, String title, String program) {
-        return new Finding(Program.parse(program), Failure.titled(source, title)).signature();
+        return new Finding(Program.parse(program), Failure.parseTitle(source, title)).signature();
     }
 
     @ParameterizedTest

@@ -46,7 +46,7 @@ class PagingChecksTest {
         assertThat(search(bug, "").bugs()).singleElement().satisfies(found -> {
             assertThat(found.isNew()).isTrue();
             assertThat(found.finding().failure().title()).isEqualTo(title);
-            assertThat(found.finding().failure().sensitive()).isFalse();
+            assertThat(found.finding().failure().mayBeSecurityBug()).isFalse();
         });
     }
 

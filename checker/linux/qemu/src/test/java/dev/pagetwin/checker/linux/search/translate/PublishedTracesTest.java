@@ -30,7 +30,7 @@ class PublishedTracesTest {
             assertThat(programs).hasSizeGreaterThan(20);
             assertThat(programs)
                     .allSatisfy(program ->
-                            assertThat(runner.run(program).allFailures()).noneMatch(Failure::sensitive));
+                            assertThat(runner.run(program).allFailures()).noneMatch(Failure::mayBeSecurityBug));
         }
     }
 

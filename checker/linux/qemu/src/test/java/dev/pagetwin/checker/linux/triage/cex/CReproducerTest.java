@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class CReproducerTest {
     private static String source(Failure.Source source, String title) {
-        return CReproducer.of(KernelCexTest.cex(Failure.titled(source, title)));
+        return CReproducer.of(KernelCexTest.cex(Failure.parseTitle(source, title)));
     }
 
     private static String checks(String program) {
@@ -55,7 +55,7 @@ class CReproducerTest {
     @Test
     void aCallThatMustFailDoesNotAbandonTheRun() {
         Program program = Program.parse("setup; mprotect error=ENOMEM; mte.refusal; mmap");
-        Finding finding = new Finding(program, Failure.titled(Failure.Source.CRASH, "WARNING in f"));
+        Finding finding = new Finding(program, Failure.parseTitle(Failure.Source.CRASH, "WARNING in f"));
         assertThat(CReproducer.of(new KernelCex("6.12", 4096, "pagetwin linux replay a.cex", finding)))
                 .contains("[CALL_SETUP] = 1,\n\t[CALL_MMAP] = 1,\n}");
     }

@@ -75,7 +75,7 @@ class KernelCexTest {
             String text = Files.readString(file);
             KernelCex cex = KernelCex.parse(file.toString(), text);
             assertThat(cex.print()).isEqualTo(text);
-            assertThat(cex.finding().failure().sensitive()).as("%s", file).isFalse();
+            assertThat(cex.finding().failure().mayBeSecurityBug()).as("%s", file).isFalse();
         }
     }
 

@@ -40,7 +40,7 @@ class ShortReproducerTest {
     /** The program leaks, or the kernel reports something. */
     static KernelCex cex(String text, String title) {
         Failure failure =
-                Failure.titled(title.startsWith("leaked") ? Failure.Source.LEAK : Failure.Source.CRASH, title);
+                Failure.parseTitle(title.startsWith("leaked") ? Failure.Source.LEAK : Failure.Source.CRASH, title);
         if (failure.kind() == Failure.Kind.REPORT) {
             String headline = "mm/a.c:1: " + title.replaceFirst(" at &.*", "");
             failure = new Failure(failure.kind(), title, 0, headline, "", null, 0);
@@ -71,7 +71,7 @@ class ShortReproducerTest {
 
     @Test
     void aBrokenRuleGetsAShortProgramOnlyIfAReadShowsTheDamage() throws NoShortReproducer {
-        Failure breach = Failure.titled(Failure.Source.MONITOR, "NoStaleTranslation in f");
+        Failure breach = Failure.parseTitle(Failure.Source.MONITOR, "NoStaleTranslation in f");
         KernelCex cex =
                 new KernelCex("6.12", 4096, "none", new Finding(Program.parse("setup; mmap; store data=3"), breach));
         assertThatThrownBy(() -> of(cex)).hasMessageContaining("no wrong value");
@@ -84,7 +84,7 @@ class ShortReproducerTest {
     void aWarningInTheFileOfACounterNeedsARead() throws NoShortReproducer {
         Program program = Program.parse("setup; mmap");
         try (Runner runner = new Runner(FakeKernel.parse("warning-in-read show on mmap"))) {
-            Finding finding = new Finding(program, runner.check(program).failure());
+            Finding finding = new Finding(program, runner.runWithLeakCheck(program).failure());
             KernelCex cex = KernelCex.parse("a.cex", new KernelCex("6.12", 4096, "none", finding).print());
 
             assertThat(of(cex).source())
@@ -157,7 +157,7 @@ class ShortReproducerTest {
     @ParameterizedTest
     @ValueSource(strings = {"store data=2", "madvise.pageout", "reclaim"})
     void furtherCallsBringOutTheDamageOfABrokenRule(String call) throws NoShortReproducer {
-        Failure breach = Failure.titled(Failure.Source.MONITOR, "DirtyStateIsKept in f");
+        Failure breach = Failure.parseTitle(Failure.Source.MONITOR, "DirtyStateIsKept in f");
         KernelCex cex =
                 new KernelCex("6.12", 4096, "none", new Finding(Program.parse("setup; mmap; store data=1"), breach));
         try (Runner runner = new Runner(FakeKernel.parse("lost-data on " + call + ", read"))) {

@@ -74,7 +74,7 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
      */
     private void recordCodeOfCalls(Worker worker, Start start, Outcome outcome) {
         State state = start.state;
-        int lastCheckedCall = outcome.judged();
+        int lastCheckedCall = outcome.judgedCalls();
         // Calls are numbered from 1.
         for (int call = start.calls + 1; call <= lastCheckedCall; call++) {
             Move onExactPages = Move.of(outcome.program().calls().get(call - 1), CallTable.Part.GIVEN);
@@ -97,11 +97,11 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
         MeteredKernel base = worker.base();
         Call setup = outcome.program().setup().with(Arg.CPUS, 1).with(Arg.KMEM, false);
         Program program = new Program(setup, outcome.program().calls());
-        if (base != null && Regression.possible(outcome, /* first= */ 1)) {
+        if (base != null && Regression.needsRunOnBase(outcome, /* first= */ 1)) {
             Outcome theirs = base.runner().run(program);
             // The given outcome comes from a batch, where other programs ran first. If it shows a regression, the
             // program runs again alone to confirm it.
-            boolean seemsToRegress = Regression.between(theirs, outcome) != null;
+            boolean seemsToRegress = Regression.findBetween(theirs, outcome) != null;
             Outcome ours = seemsToRegress ? worker.tested().runner().run(program) : outcome;
             worker.reportFailures(/* earlier= */ List.of(), ours, /* theirs= */ null);
             worker.checkForRegression(ours, theirs);

@@ -37,7 +37,7 @@ record SlowJob(SlowPath path, List<Program> programs, boolean checksLeaks) imple
     private void compareAndCount(Worker worker, Outcome ours) {
         worker.checkForRegression(ours);
         // The run has ended early for a reason that is no bug, such as a lack of memory. It is not counted.
-        if (ours.abandoned() != null) {
+        if (ours.whyAbandoned() != null) {
             return;
         }
         boolean hibernates = ours.program().calls().contains(HIBERNATE);
