@@ -131,7 +131,7 @@ final class CallJudge {
         if (trace.end() == Trace.End.PAUSED) {
             prefixes.put(trace, passed);
         }
-        return new Outcome(program, trace, passed.calls(), /* failures= */ List.of(), /* abandoned= */ null);
+        return new Outcome(program, trace, passed.calls(), /* failures= */ List.of(), /* whyAbandoned= */ null);
     }
 
     /** Returns the outcome if the judgement ends at this step, or null if the step has passed. */
@@ -291,7 +291,7 @@ final class CallJudge {
     }
 
     private Outcome failed(Failure failure) {
-        return new Outcome(program, trace, passed.calls(), List.of(failure), /* abandoned= */ null);
+        return new Outcome(program, trace, passed.calls(), List.of(failure), /* whyAbandoned= */ null);
     }
 
     /** After an error of the executor, the calls may not have done what the program says. */

@@ -12,8 +12,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The result of one run: the program, the trace that the guest reported, and the judgement of that trace.
  *
- * <p>A run has either {@linkplain #isCompleted completed}, or failed, or was abandoned. An abandoned run ended early for
- * a reason that is no bug, such as a lack of memory.
+ * <p>A run has either {@linkplain #isCompleted completed}, or failed, or was abandoned. An abandoned run ended early
+ * for a reason that is no bug, such as a lack of memory.
  *
  * @param judgedCalls the number of calls that were judged
  * @param failures at most one failure of a call, and then a crash or leaks
@@ -31,8 +31,8 @@ public record Outcome(
         Monitoring monitoring,
         List<Failure> impliedLeaks) {
     /** Creates an outcome without the results of monitors. */
-    public Outcome(Program program, Trace trace, int judged, List<Failure> failures, @Nullable String abandoned) {
-        this(program, trace, judged, failures, abandoned, Monitoring.NONE, /* impliedLeaks= */ List.of());
+    public Outcome(Program program, Trace trace, int judgedCalls, List<Failure> failures, @Nullable String whyAbandoned) {
+        this(program, trace, judgedCalls, failures, whyAbandoned, Monitoring.NONE, /* impliedLeaks= */ List.of());
     }
 
     /**
@@ -63,7 +63,7 @@ public record Outcome(
                 trace,
                 passed,
                 List.of(invariant),
-                /* abandoned= */ null,
+                /* whyAbandoned= */ null,
                 monitoring,
                 /* impliedLeaks= */ List.of());
     }
@@ -118,7 +118,7 @@ public record Outcome(
                 trace,
                 judgedCalls,
                 List.of(failure),
-                /* abandoned= */ null,
+                /* whyAbandoned= */ null,
                 monitoring,
                 /* impliedLeaks= */ List.of());
     }
@@ -139,6 +139,6 @@ public record Outcome(
         }
         List<Failure> combined =
                 Stream.concat(failures.stream(), later.stream()).toList();
-        return new Outcome(program, trace, judgedCalls, combined, /* abandoned= */ null, monitoring, implied);
+        return new Outcome(program, trace, judgedCalls, combined, /* whyAbandoned= */ null, monitoring, implied);
     }
 }

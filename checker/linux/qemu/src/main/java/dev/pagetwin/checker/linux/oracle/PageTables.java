@@ -24,8 +24,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>{@link #check} verifies the entries themselves.
- *   <li>{@link #countInvariantsTestedBy} and {@link #remarkOnWrongRead} tell from the entries which of the specification's invariants the next read
- *       tests. For example, a read of a page that is not present tests {@code NoLostData}.
+ *   <li>{@link #countInvariantsTestedBy} and {@link #remarkOnWrongRead} tell from the entries which of the
+ *       specification's invariants the next read tests. For example, a read of a page that is not present tests {@code
+ *       NoLostData}.
  * </ul>
  *
  * <p>A <i>descriptor</i> is Arm's term for the 64-bit value of an entry. A <i>page</i> of a program is a base page or,

@@ -38,7 +38,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param patchTitle the title of the series; empty without one
  * @param tests the results, which alone decide the verdict
- * @param behaviourChanges the behaviour changes that do not fail the run. They are also in {@code tests}. Null if nothing was
+ * @param behaviourChanges the changes that do not fail the run. They are also in {@code tests}. Null if nothing was
  *     compared with the base
  * @param caveats remarks for the verdict's line that do not fail the run, such as {@code 2 new warnings}
  * @param coverage which changed lines have run; null without a series
@@ -143,8 +143,8 @@ public record KernelReport(
     }
 
     /**
-     * Returns the result of {@code linux run}. It is like {@link #resultWithAllNotes}, but has no search, and no notes of relevance
-     * {@link Relevance#DETAIL}.
+     * Returns the result of {@code linux run}. It is like {@link #resultWithAllNotes}, but has no search, and no notes
+     * of relevance {@link Relevance#DETAIL}.
      */
     public RunResult resultWithMajorNotes() {
         List<Note> majorNotes = notes.stream().filter(Note::isInBriefForm).toList();

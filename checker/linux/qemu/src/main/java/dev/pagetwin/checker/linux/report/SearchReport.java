@@ -36,8 +36,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param corpus the transitions that the search has made, and the totals of its coverage and counters
  * @param strategyRows for each strategy, such as races or random programs, how many tests it has run and at what cost
  * @param starts the start states that the search was given
- * @param exploreDepth for {@code linux explore}, which tries every sequence of calls, the length of these sequences; 0 for
- *     {@code linux check}, which searches within a budget
+ * @param exploreDepth for {@code linux explore}, which tries every sequence of calls, the length of these sequences; 0
+ *     for {@code linux check}, which searches within a budget
  * @param comparison the confirmed differences from the base; null if a failure or an interrupt has ended the search
  * @param areAllFailuresKnown whether the base or a list of known bugs has every failure of the search
  * @param failuresOfBase the failures that only the base has shown

@@ -124,7 +124,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
                 .filter(failure -> failure.call() == 0)
                 .toList();
         Outcome lateFailuresOnly = new Outcome(
-                outcome.program(), outcome.trace(), outcome.judgedCalls(), failuresAfterLastCall, /* abandoned= */ null);
+                outcome.program(), outcome.trace(), outcome.judgedCalls(), failuresAfterLastCall, /* whyAbandoned= */ null);
         worker.reportFailures(earlier, lateFailuresOnly, /* theirs= */ null);
         return !failuresAfterLastCall.isEmpty();
     }

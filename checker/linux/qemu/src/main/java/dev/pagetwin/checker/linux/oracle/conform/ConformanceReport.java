@@ -23,8 +23,8 @@ import java.util.TreeMap;
  *
  * <p>Alike mismatches share a {@linkplain Mismatch#title title}, such as
  * {@code load on swap-entry no-folio: +writable -read-only}. A {@link ModelLimit} is a known difference between the
- * model and Linux, and lists the titles that it explains. Two things need attention: {@link #unexplainedTitles}, which no limit
- * explains, and {@link #staleTitles}, which a limit lists although Linux no longer shows them.
+ * model and Linux, and lists the titles that it explains. Two things need attention: {@link #unexplainedTitles}, which
+ * no limit explains, and {@link #staleTitles}, which a limit lists although Linux no longer shows them.
  *
  * @param titlesByLimit the titles that each limit explains
  */

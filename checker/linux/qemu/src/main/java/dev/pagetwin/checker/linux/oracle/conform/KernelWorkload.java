@@ -27,8 +27,8 @@ import java.util.stream.Stream;
  * @param start the setup and the first calls. Addresses and lengths count pages of the model
  * @param calls the calls to try in each state after the start
  * @param depth the most calls after the start
- * @param allowsEveryPolicy whether the model may make any choice of policy, such as which pages reclaim takes. If not, it
- *     makes the usual choices, as in a litmus test
+ * @param allowsEveryPolicy whether the model may make any choice of policy, such as which pages reclaim takes. If not,
+ *     it makes the usual choices, as in a litmus test
  * @param recordsArrows whether the search records which transitions of the state diagrams Linux takes. True for the
  *     workloads that CI runs
  */
@@ -53,10 +53,10 @@ public record KernelWorkload(
         Program start = Program.parse(String.join(";", section.values("start")));
         String[] calls = String.join(";", section.values("calls")).split(";");
         int depth = Integer.parseInt(section.values("depth").get(0));
-        boolean everyPolicy = !section.values("policy").contains("usual");
-        boolean recorded = !section.values("runs").contains("nightly");
+        boolean allowsEveryPolicy = !section.values("policy").contains("usual");
+        boolean recordsArrows = !section.values("runs").contains("nightly");
         return new KernelWorkload(
-                section.heading(), start, Stream.of(calls).map(Call::parse).toList(), depth, everyPolicy, recorded);
+                section.heading(), start, Stream.of(calls).map(Call::parse).toList(), depth, allowsEveryPolicy, recordsArrows);
     }
 
     private List<Call> allCalls() {

@@ -105,7 +105,7 @@ public final class LitmusWorkloads {
         Program scaled =
                 new Program(setup, start.map(call -> scaledDown(call, scale)).calls());
         return new KernelWorkload(
-                name, scaled, following, /* depth= */ 1, /* everyPolicy= */ false, /* recorded= */ false);
+                name, scaled, following, /* depth= */ 1, /* allowsEveryPolicy= */ false, /* recordsArrows= */ false);
     }
 
     private static boolean touchesSinglePage(Call call) {

@@ -54,7 +54,7 @@ record Mismatch(
 
     /**
      * Returns the mismatch between Linux's pages and the model's closest result. Results are ranked by the number of
-     * differing words, first without the {@link #MINOR_FLAGS} flags and then with them. The caller ensures that no result
+     * differing words, first without the {@link #MINOR_FLAGS} and then with them. The caller ensures that no result
      * equals Linux's pages.
      */
     static Mismatch closest(

@@ -31,8 +31,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * at work on the pages. As in a litmus test, the programs have the setting {@link Arg#SETTLED}, which lets the kernel
  * finish deferred work before pages are observed.
  *
- * <p>A workload may be <i>scaled</i>: each page of the model then stands for {@link KernelWorkload#realPagesPerModelPage} real pages,
- * so that a small folio of the model can stand for a large folio of Linux.
+ * <p>A workload may be <i>scaled</i>: each page of the model then stands for
+ * {@link KernelWorkload#realPagesPerModelPage} real pages, so that a small folio of the model can stand for a large
+ * folio of Linux.
  */
 public final class ObservedKernel implements PageSource, AutoCloseable {
     /** Sleeps so that the kernel's threads can finish their work, such as I/O. */

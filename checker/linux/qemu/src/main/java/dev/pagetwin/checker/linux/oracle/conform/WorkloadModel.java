@@ -40,10 +40,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The model's side of a {@link Conformance} search: it finds all states in which a system call may end.
  *
- * <p>A call becomes a {@link Plan}, a sequence of the specification's operations with choices in it. {@link #possibleEndsOf}
- * follows every path through that plan. On the way it collects <i>arrows</i>, the transitions of the model's state
- * diagrams. An arrow is <i>sure</i> for a state if every path to that state takes it, so that Linux must have taken it
- * too. A {@link Sighting} is an arrow together with the name of the operation that has taken it.
+ * <p>A call becomes a {@link Plan}, a sequence of the specification's operations with choices in it.
+ * {@link #possibleEndsOf} follows every path through that plan. On the way it collects <i>arrows</i>, the transitions
+ * of the model's state diagrams. An arrow is <i>sure</i> for a state if every path to that state takes it, so that
+ * Linux must have taken it too. A {@link Sighting} is an arrow together with the name of the operation that has taken
+ * it.
  *
  * <p>The specification does not say when PTEs form a contpte block. So in a workload with contpte, the reference
  * implementation runs alongside, and decides that.

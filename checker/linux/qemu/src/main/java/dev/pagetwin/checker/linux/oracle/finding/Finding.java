@@ -20,8 +20,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Triage, which decides whether a patch is to blame, also asks whether other programs fail in the same way. For
  * that it derives a <i>variant</i> ({@link #withLastProgram}), whose failure is only expected. It runs the variant
- * ({@link #runOn}), and looks for the failure in the outcome ({@link #findIn}). Among the runners, {@code tested} has the
- * patch and {@code base} does not.
+ * ({@link #runOn}), and looks for the failure in the outcome ({@link #findIn}). Among the runners, {@code tested} has
+ * the patch and {@code base} does not.
  *
  * @param earlier the programs that run before the failing one, from a fresh boot on. Most failures need none.
  * @param program the failing program
