@@ -49,6 +49,10 @@ final class AnyExpander {
      * @param lineStarts for each line of the file so far, the index in {@code calls} at which that line's calls begin
      */
     private record Prefix(Memory memory, List<Call> calls, List<Call> chosen, List<Integer> lineStarts) {
+        static Prefix empty(Call setup) {
+            return new Prefix(Memory.initial(setup), List.of(), List.of(), List.of());
+        }
+
         /** Returns this prefix with the start of another line recorded. */
         Prefix atNextLine() {
             return new Prefix(memory, calls, chosen, append(lineStarts, calls.size()));
@@ -71,33 +75,34 @@ final class AnyExpander {
     }
 
     /** The case as the file has it, with a {@link #PLACEHOLDER} for each {@code any} line. */
-    private final Litmus.Case written;
+    private final Litmus.Case caseInFile;
 
     private final Map<Integer, AnyLine> anyLines;
     /** The most cases that this expander may produce. {@link #MAX_CASES} is divided equally among the expanders. */
     private final int maxCases;
 
-    private final AnyCalls candidates;
+    private final AnyCalls anyCalls;
     private final List<Litmus.Case> cases = new ArrayList<>();
 
-    private AnyExpander(Litmus.Case written, Map<Integer, AnyLine> anyLines, int maxCases) {
-        this.written = written;
+    private AnyExpander(Litmus.Case caseInFile, Map<Integer, AnyLine> anyLines, int maxCases) {
+        this.caseInFile = caseInFile;
         this.anyLines = anyLines;
         this.maxCases = maxCases;
-        this.candidates = new AnyCalls(written.program());
+        this.anyCalls = new AnyCalls(caseInFile.program());
     }
 
     /**
-     * Expands each written case into its cases with chosen calls. The result is sorted by the number of chosen calls.
+     * Expands each case of the file into its cases with chosen calls. The result is sorted by the number of chosen
+     * calls.
      *
      * @param anyLines the {@code any} lines, by their index among the lines that have a call
      * @throws BadInput if there are too many choices
      */
-    static List<Litmus.Case> expand(List<Litmus.Case> written, Map<Integer, AnyLine> anyLines) {
+    static List<Litmus.Case> expand(List<Litmus.Case> casesInFile, Map<Integer, AnyLine> anyLines) {
         List<Litmus.Case> expanded = new ArrayList<>();
-        for (Litmus.Case testCase : written) {
-            AnyExpander expander = new AnyExpander(testCase, anyLines, MAX_CASES / written.size());
-            expander.appendLinesFromFile(new Prefix(Memory.initial(testCase.program().setup()), List.of(), List.of(), List.of()));
+        for (Litmus.Case testCase : casesInFile) {
+            AnyExpander expander = new AnyExpander(testCase, anyLines, MAX_CASES / casesInFile.size());
+            expander.appendLinesFromFile(Prefix.empty(testCase.program().setup()));
             expanded.addAll(expander.cases);
         }
         // Remove duplicates, which arise because adjacent any lines can produce the same program in several ways.
@@ -111,19 +116,19 @@ final class AnyExpander {
     /** Continues a prefix at the next line of the file, and adds every case that results. */
     private void appendLinesFromFile(Prefix earlier) {
         Prefix prefix = earlier;
-        for (int line = earlier.lineStarts.size(); line < written.program().calls().size(); line++) {
+        for (int line = earlier.lineStarts.size(); line < caseInFile.program().calls().size(); line++) {
             prefix = prefix.atNextLine();
             AnyLine anyLine = anyLines.get(line);
             if (anyLine != null) {
                 branchAtAnyLine(prefix, anyLine.word, anyLine.maxCalls);
                 return;
             }
-            Call call = written.program().calls().get(line);
+            Call call = caseInFile.program().calls().get(line);
             // Recompute the error that this call is expected to return, because the chosen calls have changed the
             // state.
             Call withError = prefix.memory.unchecked() ? call : Errors.expecting(prefix.memory, call);
             Prefix longer = prefix.thenIfDefined(withError, /* isChosen= */ false);
-            // A written call that is no longer defined is dropped.
+            // A call of the file that is no longer defined is dropped.
             if (longer != null) {
                 prefix = longer;
             }
@@ -143,7 +148,7 @@ final class AnyExpander {
         if (maxCalls == 0) {
             return;
         }
-        List<Call> calls = candidates.candidatesDefinedIn(prefix.memory);
+        List<Call> calls = anyCalls.candidatesDefinedIn(prefix.memory);
         double estimatedNewCases = Math.pow(calls.size(), maxCalls);
         if (cases.size() + estimatedNewCases > maxCases) {
             throw word.unexpected("at most " + Phrases.count(MAX_CASES, "case") + " in all; "
@@ -166,15 +171,15 @@ final class AnyExpander {
         List<Call> calls = new ArrayList<>(complete.calls);
         // For each line: the index of its call in the program, or NO_CALL for an any line or a dropped call.
         List<Integer> programIndexes = new ArrayList<>();
-        for (int line = 0; line < written.program().calls().size(); line++) {
+        for (int line = 0; line < caseInFile.program().calls().size(); line++) {
             boolean isKept = !anyLines.containsKey(line) && complete.countCallsOfLines(line, line) == 1;
             int programIndex = complete.lineStarts.get(line);
             programIndexes.add(isKept ? programIndex : Program.NO_CALL);
-            int racingLines = written.program().calls().get(line).get(Arg.RACE);
+            int racingLines = caseInFile.program().calls().get(line).get(Arg.RACE);
             if (racingLines > 0) {
                 int racingCalls = complete.countCallsOfLines(line + 1, line + racingLines);
-                // The first thread's call was dropped, or the second thread has no call or too many.
-                if (!isKept || racingCalls == 0 || racingCalls > Arg.RACE.max()) {
+                boolean hasLostThread = !isKept || racingCalls == 0;
+                if (hasLostThread || racingCalls > Arg.RACE.max()) {
                     return;
                 }
                 calls.set(programIndex, calls.get(programIndex).with(Arg.RACE, racingCalls));
@@ -183,35 +188,37 @@ final class AnyExpander {
         // End with reads of all mapped pages. The test's author cannot write these, because a chosen call may have
         // moved the pages.
         calls.addAll(AnyCalls.onAllPages(complete.memory, Call.of(CallType.READ)));
-        Program program = new Program(written.program().setup(), calls);
+        Program program = new Program(caseInFile.program().setup(), calls);
         // A program without a race is always added. A program with a race is left out if the specification cannot
         // predict the race. It would have to run unchecked, which the user has not asked for.
         if (!program.uses(Arg.RACE) || isNoLessCheckedThanFile(program)) {
-            AnyChoice choice = new AnyChoice(complete.chosen, List.copyOf(programIndexes));
-            cases.add(new Litmus.Case(
-                    written.valueByVariable(),
-                    program,
-                    // The indexes of the calls with fail-nth=* and delay=* have shifted.
-                    choice.indexInProgram(written.sweptFailureCall()),
-                    choice.indexInProgram(written.sweptDelayCall()),
-                    written.facts().renumberedFor(choice),
-                    choice));
+            cases.add(caseOf(program, new AnyChoice(complete.chosen, List.copyOf(programIndexes))));
         }
     }
 
-    /** Whether the program can run, and needs {@code unchecked=yes} only if the written program does too. */
+    /** Whether the program can run, and needs {@code unchecked=yes} only if the program in the file does too. */
     private boolean isNoLessCheckedThanFile(Program program) {
         Program runnableForm = Variant.runnableFormOrNull(program);
         if (runnableForm == null) {
             return false;
         }
         boolean needsUnchecked = !runnableForm.equals(program);
-        return !needsUnchecked || hasUndefinedWrittenCalls();
+        return !needsUnchecked || fileHasUndefinedCalls();
     }
 
-    /** Whether the test's file has undefined calls. */
-    private boolean hasUndefinedWrittenCalls() {
-        return !written.program().defined().equals(written.program());
+    private boolean fileHasUndefinedCalls() {
+        return !caseInFile.program().defined().equals(caseInFile.program());
+    }
+
+    /** The case for an expanded program. Every index of a call in the file becomes its index in the program. */
+    private Litmus.Case caseOf(Program program, AnyChoice choice) {
+        return new Litmus.Case(
+                caseInFile.valueByVariable(),
+                program,
+                choice.indexInProgram(caseInFile.sweptFailureCall()),
+                choice.indexInProgram(caseInFile.sweptDelayCall()),
+                caseInFile.facts().renumberedFor(choice),
+                choice);
     }
 
     private static <T> List<T> append(List<T> list, T last) {

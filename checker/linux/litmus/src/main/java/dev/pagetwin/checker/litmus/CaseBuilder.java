@@ -116,11 +116,11 @@ final class CaseBuilder {
      * Checks the calls one after the other, as if there were no races. Returns the program. If a call must fail, its
      * expected error is added to it as {@link Arg#ERROR}.
      */
-    private Program checkInSequence(Call setup, List<Call> written) {
+    private Program checkInSequence(Call setup, List<Call> calls) {
         Memory memory = Memory.initial(setup);
         List<Call> checked = new ArrayList<>();
-        for (int i = 0; i < written.size(); i++) {
-            Call call = written.get(i);
+        for (int i = 0; i < calls.size(); i++) {
+            Call call = calls.get(i);
             if (anyLineIndexes.contains(i)) {
                 call = call.with(Arg.MM, firstLiveProcess(memory, i));
             }

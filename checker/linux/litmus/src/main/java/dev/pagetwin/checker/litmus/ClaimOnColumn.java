@@ -28,7 +28,7 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
         for (List<Litmus.Case> family : Litmus.families(unsettledCases())) {
             boolean mayHideWitness = claim.kind() == Claim.Kind.EXISTS && !isFullyKnown(family);
             if (!mayHideWitness) {
-                family.stream().filter(testCase -> breaks(testCase)).forEach(breaking::add);
+                family.stream().filter(this::breaks).forEach(breaking::add);
             }
         }
         return breaking;
@@ -38,7 +38,7 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
     List<Litmus.Case> unsettledCases() {
         List<Litmus.Case> unsettled = new ArrayList<>();
         for (List<Litmus.Case> family : Litmus.families(applicableCases())) {
-            if (!needsOneWitness() || family.stream().noneMatch(testCase -> isWitness(testCase))) {
+            if (!needsOneWitness() || family.stream().noneMatch(this::isWitness)) {
                 unsettled.addAll(family);
             }
         }

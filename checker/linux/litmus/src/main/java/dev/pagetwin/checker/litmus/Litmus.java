@@ -88,8 +88,8 @@ public record Litmus(
             NamedFacts facts,
             AnyChoice anyChoice) {
         /** A case of a test without {@code any}. */
-        public Case(Map<String, String> values, Program program, int injected, int preempted, NamedFacts facts) {
-            this(values, program, injected, preempted, facts, AnyChoice.NONE);
+        public Case(Map<String, String> valueByVariable, Program program, int sweptFailureCall, int sweptDelayCall, NamedFacts facts) {
+            this(valueByVariable, program, sweptFailureCall, sweptDelayCall, facts, AnyChoice.NONE);
         }
 
         /**
@@ -140,11 +140,11 @@ public record Litmus(
         public boolean isComparableAcrossBuilds() {
             for (int i = 0; i < program.calls().size(); i++) {
                 Call call = program.calls().get(i);
-                boolean fixedFailure = call.has(Arg.FAIL_NTH) && i != sweptFailureCall;
+                boolean hasFixedFailure = call.has(Arg.FAIL_NTH) && i != sweptFailureCall;
                 // A race or a kill happens after a delay. That delay is fixed, unless the call has delay=*.
-                boolean interrupted = (call.has(Arg.RACE) || call.has(Arg.KILL)) && call.type() != CallType.SLEEP;
-                boolean fixedDelay = (interrupted && i != sweptDelayCall) || call.has(Arg.RESUME);
-                if (fixedFailure || fixedDelay) {
+                boolean racesOrIsKilled = (call.has(Arg.RACE) || call.has(Arg.KILL)) && call.type() != CallType.SLEEP;
+                boolean hasFixedDelay = (racesOrIsKilled && i != sweptDelayCall) || call.has(Arg.RESUME);
+                if (hasFixedFailure || hasFixedDelay) {
                     return false;
                 }
             }
@@ -196,10 +196,9 @@ public record Litmus(
      * This test with the cases that can run. {@code leftOut} has the variables' values of the cases that cannot run.
      */
     Litmus withRunnableCases(List<Case> runnable, Set<Map<String, String>> leftOut) {
-        // A family is partial if some of its cases run and some were left out.
-        Set<Map<String, String>> partialFamilies =
+        Set<Map<String, String>> partlyRunnable =
                 runnable.stream().map(Case::valueByVariable).filter(leftOut::contains).collect(Collectors.toSet());
-        return new Litmus(name, text, pageSize, question, labels, callTexts, runnable, claims, partialFamilies);
+        return new Litmus(name, text, pageSize, question, labels, callTexts, runnable, claims, partlyRunnable);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus;
 
+import java.util.Collection;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -46,10 +47,15 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
                     List.of(describeSkipped(parsed.cases().size(), reason)),
                     List.of());
         }
+        return select(forPageSize, whySkipped);
+    }
+
+    private static RunnableCases select(Litmus wholeTest, Function<Litmus.Case, @Nullable String> whySkipped) {
         List<Litmus.Case> runnable = new ArrayList<>();
+        // A family is identified by the values of its variables.
         Map<Map<String, String>, String> reasonByFamily = new HashMap<>();
         Set<Map<String, String>> skippedAsWritten = new HashSet<>();
-        for (Litmus.Case testCase : forPageSize.cases()) {
+        for (Litmus.Case testCase : wholeTest.cases()) {
             // If the program as the user wrote it is skipped, skip its whole family. Otherwise, "any" could insert an
             // exit before the unsupported call. That case would run and PASS without testing anything.
             if (skippedAsWritten.contains(testCase.valueByVariable())) {
@@ -61,19 +67,24 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
                 continue;
             }
             reasonByFamily.putIfAbsent(testCase.valueByVariable(), reason);
-            if (testCase.anyChoice().chosenCalls().isEmpty()) {
+            boolean isAsWritten = testCase.anyChoice().chosenCalls().isEmpty();
+            if (isAsWritten) {
                 skippedAsWritten.add(testCase.valueByVariable());
             }
         }
-        Litmus test = forPageSize.withRunnableCases(runnable, reasonByFamily.keySet());
+        Litmus test = wholeTest.withRunnableCases(runnable, reasonByFamily.keySet());
         // A family counts as skipped only if none of its cases runs.
         runnable.forEach(testCase -> reasonByFamily.remove(testCase.valueByVariable()));
-        // One statement for each distinct reason, with the number of families that it stops.
-        List<String> skipped = new TreeSet<>(reasonByFamily.values())
-                .stream()
-                        .map(reason -> describeSkipped(Collections.frequency(reasonByFamily.values(), reason), reason))
-                        .toList();
-        return new RunnableCases(test, skipped, test.hasAnyLine() ? describeLeftOut(forPageSize.cases(), runnable) : List.of());
+        List<String> skipped = describeSkippedFamilies(reasonByFamily.values());
+        return new RunnableCases(test, skipped, test.hasAnyLine() ? describeLeftOut(wholeTest.cases(), runnable) : List.of());
+    }
+
+    /** One statement for each distinct reason, with the number of families that it stops. */
+    private static List<String> describeSkippedFamilies(Collection<String> reasonOfEachFamily) {
+        Set<String> sortedReasons = new TreeSet<>(reasonOfEachFamily);
+        return sortedReasons.stream()
+                .map(reason -> describeSkipped(Collections.frequency(reasonOfEachFamily, reason), reason))
+                .toList();
     }
 
     /** All statements on what does not run. */

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  */
 record DesignNotes(DesignColumn column) {
     /** The most unknown facts that the warning about a limit lists. */
-    private static final int MOST_FACTS_NAMED = 8;
+    private static final int MAX_FACTS_NAMED = 8;
 
     /** The test's question, its table and the notes. */
     List<String> withQuestionAndTable() {
@@ -36,8 +36,9 @@ record DesignNotes(DesignColumn column) {
         Set<String> statements = new LinkedHashSet<>(limitWarnings());
         // For each "exists" claim that holds, describe the shortest run that satisfies it.
         statements.addAll(ClaimCheck.witnessesIn(table));
-        if (column.injectedRuns() > 0) {
-            statements.add("fail-nth injected " + Phrases.count(column.injectedRuns(), "failure"));
+        long injectedRuns = column.results().injectedRuns();
+        if (injectedRuns > 0) {
+            statements.add("fail-nth injected " + Phrases.count(injectedRuns, "failure"));
         }
         if (column.runsLeftOutByAssume() > 0) {
             statements.add("assume left out " + Phrases.count(column.runsLeftOutByAssume(), "run"));
@@ -45,12 +46,12 @@ record DesignNotes(DesignColumn column) {
         for (List<Litmus.Case> family : Litmus.families(column.test().cases())) {
             statements.addAll(notesCommonTo(family));
         }
-        statements.addAll(column.runnableCases().statements());
+        statements.addAll(column.results().runnable().statements());
         List<String> lines = new ArrayList<>();
         statements.forEach(statement -> lines.addAll(Wrap.words("  - ", statement)));
         if (!column.isInterrupted()) {
             // Show the state of the pages at the end of the first case. This runs that case once more.
-            lines.addAll(EndState.lines(table.test(), column.runner()));
+            lines.addAll(EndState.lines(table.test(), column.results().runner()));
         }
         return lines;
     }
@@ -59,13 +60,13 @@ record DesignNotes(DesignColumn column) {
     private List<String> limitWarnings() {
         Litmus test = column.test();
         List<String> warnings = new ArrayList<>();
-        column.limitsMet(test.cases()).forEach((limit, facts) -> {
+        column.results().factsHiddenByLimits(test.cases()).forEach((limit, facts) -> {
             List<Litmus.Case> cases = test.cases().stream()
-                    .filter(testCase -> column.resultOf(testCase).limits().containsKey(limit))
+                    .filter(testCase -> column.results().resultOf(testCase).limits().containsKey(limit))
                     .toList();
             String forCases = cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
             warnings.add("a limit of the model" + forCases + ": " + limit.difference() + " Unknown from there on: "
-                    + Phrases.first(MOST_FACTS_NAMED, List.copyOf(facts)));
+                    + Phrases.first(MAX_FACTS_NAMED, List.copyOf(facts)));
         });
         return warnings;
     }
@@ -75,8 +76,8 @@ record DesignNotes(DesignColumn column) {
      * that a setting had no effect.
      */
     private Set<String> notesCommonTo(List<Litmus.Case> family) {
-        Set<String> common = new LinkedHashSet<>(column.resultOf(family.get(0)).notes());
-        family.forEach(testCase -> common.retainAll(column.resultOf(testCase).notes()));
+        Set<String> common = new LinkedHashSet<>(column.results().resultOf(family.get(0)).notes());
+        family.forEach(testCase -> common.retainAll(column.results().resultOf(testCase).notes()));
         return common;
     }
 }

@@ -61,7 +61,7 @@ public record DesignVerdict(DesignColumn column) {
         Litmus test = column.test();
         if (test.cases().isEmpty()) {
             // Every case was skipped.
-            return ModelVerdicts.judge(new Inapplicable(test.name(), String.join("; ", column.runnableCases().skipped())));
+            return ModelVerdicts.judge(new Inapplicable(test.name(), String.join("; ", column.results().runnable().skipped())));
         }
         long failedCases =
                 column.failedCases();
@@ -76,24 +76,23 @@ public record DesignVerdict(DesignColumn column) {
 
     /** Collects for the verdict what the model has left open: runs that were not made, and facts that it lacks. */
     private LitmusEvidence.ModelLimits modelLimits() {
-        // Why the first incomplete case did not make all its runs. Stays null if every case is complete.
-        String runsLeftOut = null;
-        for (CaseResult result : column.allResults()) {
-            if (runsLeftOut == null) {
-                runsLeftOut = result.incomplete();
+        String firstReasonForMissingRuns = null;
+        for (CaseResult result : column.results().resultsByCase().values()) {
+            if (firstReasonForMissingRuns == null) {
+                firstReasonForMissingRuns = result.incomplete();
             }
         }
         // The facts that the model does not have at all, as opposed to those that a known difference from Linux hides.
-        List<String> lackedFacts = unknownFacts().stream()
+        List<String> factsMissingFromModel = unknownFacts().stream()
                 .filter(name -> column.neverKnows(column.test(), name))
                 .filter(name -> column.modelLimitsHiding(name, column.test().cases()).isEmpty())
                 .toList();
-        return new LitmusEvidence.ModelLimits(runsLeftOut, lackedFacts, caveats());
+        return new LitmusEvidence.ModelLimits(firstReasonForMissingRuns, factsMissingFromModel, caveats());
     }
 
     /** Short phrases for the command's summary line, which say what these runs have left untested. */
     public List<String> caveats() {
-        List<String> caveats = new ArrayList<>(column.runnableCases().caveats());
+        List<String> caveats = new ArrayList<>(column.results().runnable().caveats());
         if (!column.limitsMet().isEmpty()) {
             caveats.add("a limit of the model makes some facts unknown");
         } else if (!unknownFacts().isEmpty()) {
@@ -101,7 +100,7 @@ public record DesignVerdict(DesignColumn column) {
         }
         boolean asksForInjection =
                 column.test().cases().stream().anyMatch(testCase -> testCase.sweptFailureCall() != Program.NO_CALL);
-        if (asksForInjection && column.injectedRuns() == 0) {
+        if (asksForInjection && column.results().injectedRuns() == 0) {
             caveats.add("fail-nth injected no failure in a test");
         }
         return caveats;

@@ -110,9 +110,9 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
 
     /** {@code PTRACE_PEEKMTETAGS}. */
     Plan ptracePeekTag() {
-        Plan peek = sequence(
-                REPORT_NO_SIGNAL, runAndReportValue(Remark.Kind.TAG, new Ptrace.Peek(range.mm(), range.va(), call.get(Arg.GRANULE))));
-        return readFaults(range.va()).thenAccess(peek, reportSignalWithoutValue(Remark.Kind.TAG));
+        Op peek = new Ptrace.Peek(range.mm(), range.va(), call.get(Arg.GRANULE));
+        Plan access = sequence(REPORT_NO_SIGNAL, runAndReportValue(Remark.Kind.TAG, peek));
+        return readFaults(range.va()).thenAccess(access, reportSignalWithoutValue(Remark.Kind.TAG));
     }
 
     /** Loads from a page that needs no more faults, reports the data, and marks the PTE as accessed. */
@@ -124,18 +124,18 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
      * Loads a tag from a page that needs no more faults, and reports it. Without {@code PROT_MTE} every tag reads as 0.
      */
     private Plan loadTag(Va va, int granule) {
-        return sequence(
-                // The model rejects Ldg on a page without PROT_MTE.
-                firstThatCanRun(runAndReportValue(Remark.Kind.TAG, new Ldg(range.mm(), va, granule)), report(Remark.Kind.TAG, 0)),
-                setAccessFlag(va));
+        Plan readTag = runAndReportValue(Remark.Kind.TAG, new Ldg(range.mm(), va, granule));
+        // The model rejects Ldg on a page without PROT_MTE.
+        Plan readZero = report(Remark.Kind.TAG, 0);
+        return sequence(firstThatCanRun(readTag, readZero), setAccessFlag(va));
     }
 
     /** Runs an operation that reads a value, and reports that value. */
     private static Plan runAndReportValue(Remark.Kind kind, Op op) {
         return withState(m -> {
             // Applying the operation only previews its result, since machines are immutable.
-            Plan showValue = op.apply(m).result() instanceof Result.Value read ? report(kind, read.value()) : DO_NOTHING;
-            return sequence(showValue, runOp(op));
+            Plan reportValue = op.apply(m).result() instanceof Result.Value read ? report(kind, read.value()) : DO_NOTHING;
+            return sequence(reportValue, runOp(op));
         });
     }
 
@@ -148,8 +148,10 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
 
     /** A store to each page. */
     Plan store() {
-        return range.forEachPage(va -> writeFaults(va)
-                .thenAccess(sequence(REPORT_NO_SIGNAL, runOp(new Store(range.mm(), va, dataWritten(va)))), this::reportSignal));
+        return range.forEachPage(va -> {
+            Plan store = runOp(new Store(range.mm(), va, dataWritten(va)));
+            return writeFaults(va).thenAccess(sequence(REPORT_NO_SIGNAL, store), this::reportSignal);
+        });
     }
 
     /** A write by the kernel, through {@code get_user_pages}. */
@@ -193,9 +195,9 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
         // If the address has a VMA, the refusal means that the VMA is not writable. Linux would force the write, but
         // the model cannot, so the call is unsupported. Without a VMA, the call fails as it does in Linux.
         Predicate<Machine> hasVma = m -> m.mm(range.mm()).vmas().has(range.va());
-        Function<String, Plan> onRefusal =
+        Function<String, Plan> onSignal =
                 signalName -> when(hasVma, unsupported("ptrace.poke without write permission"), reportSignal(signalName));
-        return writeFaults(range.va()).thenAccess(access, onRefusal);
+        return writeFaults(range.va()).thenAccess(access, onSignal);
     }
 
     /** The page faults of one access. After a failed allocation the fault is taken again. */

@@ -17,6 +17,7 @@ import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
 import static dev.pagetwin.checker.litmus.plan.Plans.usuallyIf;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
 
+import dev.pagetwin.spec.state.MmId;
 import java.util.function.Predicate;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.access.Age;
@@ -34,7 +35,7 @@ import dev.pagetwin.spec.state.Vma;
 
 /**
  * Builds the {@link Plan}s of the madvise(2) calls that page out, age, free, split or read in the pages of a range.
- * {@link CallPlans} has already dealt with holes and with VMAs that refuse the advice, so each range here is mapped.
+ * {@link CallPlans} deals with holes and with VMAs that refuse the advice.
  *
  * <p>Plans are built from the combinators in {@link Plans}. {@code m} is always the state of the model.
  */
@@ -80,10 +81,13 @@ final class AdvicePlans {
     static Plan free(PageRange range) {
         return sequence(
                 splitFoliosPartlyInRange(range),
-                range.forEachPage(va -> prefer(freeWholeFolio(range, va), runOpIfPossible(new LazyFree.Mark(range.mm(), va)))),
-                // Afterwards, record a difference for each folio that Linux would have marked and the model has not.
-                range.forEachFolio(folio ->
-                        when(m -> isLazyFreedOnlyByLinux(m, range, folio), recordModelLimit(PlanLimit.FREE_OF_SHARED_PAGE))));
+                range.forEachPage(va -> freeAt(range, va)),
+                range.forEachFolio(folio -> recordIfOnlyLinuxFrees(range, folio)));
+    }
+
+    private static Plan freeAt(PageRange range, Va va) {
+        Plan freeSinglePage = runOpIfPossible(new LazyFree.Mark(range.mm(), va));
+        return prefer(freeWholeFolio(range, va), freeSinglePage);
     }
 
     /**
@@ -101,6 +105,10 @@ final class AdvicePlans {
             Plan freeShared = onLinux612Or73(free, either(free, DO_NOTHING));
             return m.mm(range.mm()).pmdMapped(va) && Rmap.of(m, pte.page()).isShared(m) ? freeShared : free;
         });
+    }
+
+    private static Plan recordIfOnlyLinuxFrees(PageRange range, Pfn folio) {
+        return when(m -> isLazyFreedOnlyByLinux(m, range, folio), recordModelLimit(PlanLimit.FREE_OF_SHARED_PAGE));
     }
 
     /**
@@ -151,13 +159,15 @@ final class AdvicePlans {
 
     /** {@code MADV_WILLNEED}: reads the swapped pages into the swap cache. */
     static Plan willneed(PageRange range) {
-        return range.forEachPage(va -> withState(m -> {
-            SlotId slot = Willneed.slotAt(m, range.mm(), va);
-            // If the page is in swap, read it into a free frame where that is possible.
-            return slot == null
-                    ? DO_NOTHING
-                    : ifPossible(Allocation.withFolioForSwapRead(slot, /* order= */ 0, page -> new Willneed(range.mm(), va, page)));
-        }));
+        return range.forEachPage(va -> withState(m -> readIfSwapped(m, range.mm(), va)));
+    }
+
+    private static Plan readIfSwapped(Machine m, MmId mm, Va va) {
+        SlotId slot = Willneed.slotAt(m, mm, va);
+        if (slot == null) {
+            return DO_NOTHING;
+        }
+        return ifPossible(Allocation.withFolioForSwapRead(slot, /* order= */ 0, page -> new Willneed(mm, va, page)));
     }
 
     /** Splits each folio into folios of an order. Does nothing for order 1, which anonymous memory cannot have. */

@@ -63,24 +63,26 @@ final class KsmPlans {
         List<Pfn> equal = new ArrayList<>();
         for (Va other : range.pages()) {
             Pfn page = m.mm(range.mm()).page(other);
-            if (page != null
-                    && !ownPage.tagged()
-                    && !m.page(page).tagged()
-                    && m.page(page).data() == ownPage.data()) {
+            if (page != null && canMerge(ownPage, m.page(page))) {
                 equal.add(page);
             }
         }
         return equal;
     }
 
+    private static boolean canMerge(Page first, Page second) {
+        return !first.tagged() && !second.tagged() && first.data() == second.data();
+    }
+
     /** {@code MADV_UNMERGEABLE}: gives each address that maps a KSM page a copy of its own. */
     static Plan unmerge(PageRange range, FolioSizes sizes) {
         return range.forEachPage(va -> withState(m -> {
             Pfn page = m.mm(range.mm()).page(va);
-            // unshare() is the fault that copies the page. If its allocation fails, the call returns ENOMEM.
-            return page != null && m.folio(page).ksm()
-                    ? new FaultPlans(range.mm(), va, /* write= */ false, sizes, endCallWith("ENOMEM")).unshare()
-                    : DO_NOTHING;
+            if (page == null || !m.folio(page).ksm()) {
+                return DO_NOTHING;
+            }
+            Plan afterFailedAllocation = endCallWith("ENOMEM");
+            return new FaultPlans(range.mm(), va, /* write= */ false, sizes, afterFailedAllocation).unshare();
         }));
     }
 }

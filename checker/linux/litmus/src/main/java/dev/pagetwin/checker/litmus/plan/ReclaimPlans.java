@@ -19,6 +19,8 @@ import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
 import static dev.pagetwin.checker.litmus.plan.Plans.usuallyIf;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
 
+import dev.pagetwin.spec.state.SlotId;
+import java.util.function.Function;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.large.Batch;
@@ -83,8 +85,8 @@ public final class ReclaimPlans {
 
     /** Swaps out an anonymous folio: allocates its slots unless it has some, unmaps it, writes it and frees it. */
     private static Plan swapOutWhole(Pfn folio, int order, Rmap rmap) {
-        Plan addToSwap =
-                withState(m -> Allocation.withFreeSlots(order, rmap.firstMappedPageIndex(m), slot -> new Reclaim.AddToSwap(folio, slot)));
+        Function<SlotId, Op> addToSlot = slot -> new Reclaim.AddToSwap(folio, slot);
+        Plan addToSwap = withState(m -> Allocation.withFreeSlots(order, rmap.firstMappedPageIndex(m), addToSlot));
         return sequence(
                 // A folio that has its slots already is only isolated. Any other folio gets slots.
                 firstThatCanRun(runOp(new Reclaim.Isolate(folio)), addToSwap),
@@ -97,10 +99,10 @@ public final class ReclaimPlans {
 
     /** Replaces one PTE with a swap entry. That makes two allocations, and either may fail by injection. */
     private static Plan unmapToSwap(MmId mm, Va va) {
+        Plan bothSucceed = runOpIfPossible(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.OK));
         Plan firstFails = runOp(new Reclaim.Unmap(mm, va, Op.Alloc.FAILS, Op.Alloc.OK));
         Plan secondFails = runOp(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.FAILS));
-        // Normally both allocations succeed. With injected failures, explore the failure of each.
-        return orInjectedFailure(runOpIfPossible(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.OK)), either(firstFails, secondFails));
+        return orInjectedFailure(bothSucceed, either(firstFails, secondFails));
     }
 
     /** Tries to discard a folio after {@code MADV_FREE}. A folio that was written again, or is pinned, stays. */
@@ -127,7 +129,9 @@ public final class ReclaimPlans {
             // Try the first dirty PTE of the batch before its clean PTEs, so that a dirty batch stays mapped.
             Plan batch = withState(m -> runOp(new LazyFree.Discard(mm, firstDirtyInBatch(m, mm, va), /* busy= */ false)));
             // Linux 6.12 goes PTE by PTE where it can. Linux 7.3 tries the whole folio first, and then one batch.
-            return onLinux612Or73(firstThatCanRun(single, wholeFolio, DO_NOTHING), firstThatCanRun(wholeFolio, batch, DO_NOTHING));
+            Plan onLinux612 = firstThatCanRun(single, wholeFolio, DO_NOTHING);
+            Plan onLinux73 = firstThatCanRun(wholeFolio, batch, DO_NOTHING);
+            return onLinux612Or73(onLinux612, onLinux73);
         });
     }
 
@@ -183,16 +187,15 @@ public final class ReclaimPlans {
      * again.
      */
     private static Plan writeAndFree(Pfn folio) {
+        Plan saveTagsAndStartWrite = orInjectedFailure(
+                runOpIfPossible(new Reclaim.Writeback(folio, Op.Alloc.OK)), withState(m -> failToSaveTags(m, folio)));
         // A folio of zeros needs no I/O, so reclaim can go on with it at once.
-        Plan endOfIo = sequence(
+        Plan endWrite = sequence(
                 runOp(new Reclaim.EndWriteback(folio)),
                 usuallyIf(m -> isZeroFilled(m, folio), runOp(new Reclaim.Isolate(folio))));
-        return sequence(
-                // Start the write, which saves the tags, and then let the I/O end if there is any.
-                orInjectedFailure(runOpIfPossible(new Reclaim.Writeback(folio, Op.Alloc.OK)), withState(m -> failToSaveTags(m, folio))),
-                ifPossible(endOfIo),
-                // Free the folio if that is possible now. Otherwise put it back.
-                prefer(runOp(new Reclaim.Drop(folio, /* busy= */ false)), runOpIfPossible(new Reclaim.Putback(folio))));
+        Plan free = runOp(new Reclaim.Drop(folio, /* busy= */ false));
+        Plan putBack = runOpIfPossible(new Reclaim.Putback(folio));
+        return sequence(saveTagsAndStartWrite, ifPossible(endWrite), prefer(free, putBack));
     }
 
     /** A write to swap in which the allocation for the saved tags fails. Each tagged page may be the first to fail. */

@@ -230,7 +230,7 @@ final class CallFacts {
         Map<String, List<String>> shown = new LinkedHashMap<>();
         shown.put(RunOutcome.RESULT, List.of(result));
         shown.putAll(facts.collapsed());
-        // Answer.names() lists the facts of this type of call.
+        // factNamesShownBy() lists the facts of this type of call.
         shown.keySet().retainAll(Set.copyOf(RunOutcome.factNamesShownBy(call)));
         return shown;
     }
