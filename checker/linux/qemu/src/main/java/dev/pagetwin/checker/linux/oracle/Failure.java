@@ -44,9 +44,6 @@ public record Failure(
     /** The heading of the {@link #raceStacks} in reports and counterexample files. */
     public static final String RACE_SECTION = "Where the threads switch:";
 
-    /** The words in a message before the {@link #counterFile}. */
-    private static final String WHILE_READING = ", while reading ";
-
     /** The words in a subject between the {@link #rule} and the function that broke it. */
     static final String IN_FUNCTION = " in ";
 
@@ -283,13 +280,9 @@ public record Failure(
                 counterFile);
     }
 
-    /**
-     * Returns a copy whose message says that the crash came while a leak counter's file was read. A replay must read
-     * that file too. A counterexample file stores the path only as part of the message, from which
-     * {@link #readCounterFile} recovers it.
-     */
+    /** Returns a copy that says that the crash came while a leak counter's file was read. */
     Failure whileReading(String path) {
-        String text = message + WHILE_READING + path;
+        String text = CounterFileRemark.appendTo(message, path);
         return new Failure(
                 kind,
                 subject,
@@ -300,18 +293,7 @@ public record Failure(
                 amount,
                 /* raceStacks= */ List.of(),
                 rule,
-                safePathOrNull(path));
-    }
-
-    /** Reads the {@link #counterFile} from the message in a counterexample file; null if it names none. */
-    public static @Nullable String readCounterFile(String message) {
-        int start = message.lastIndexOf(WHILE_READING);
-        return start < 0 ? null : safePathOrNull(message.substring(start + WHILE_READING.length()));
-    }
-
-    /** Returns a path only if it is absolute and needs no quoting in C, such as {@code /proc/slabinfo}. */
-    private static @Nullable String safePathOrNull(String path) {
-        return path.matches("/[\\w/.-]+") ? path : null;
+                CounterFileRemark.safePathOrNull(path));
     }
 
     /** Returns a copy with another call number.   */

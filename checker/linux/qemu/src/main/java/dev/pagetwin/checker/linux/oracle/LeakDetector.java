@@ -182,7 +182,7 @@ public final class LeakDetector {
                 : CacheGrowth.STOPS;
     }
 
-    /** Resets the VM, and runs a round like {@link #runRound}. */
+    /** Resets the VM and runs a round. Returns a reading with the crash, or null if the kernel survives. */
     private @Nullable CounterReading runFirstRound() {
         runner.reset(programs.get(0).setup());
         return runRound(/* roundsSoFar= */ 0);
@@ -238,7 +238,7 @@ public final class LeakDetector {
         return reading.usage();
     }
 
-    /** Takes a reading after a program with this setup has run. */
+    /** Undoes the settings of the program that has just run with this setup, and reads the counters. */
     private CounterReading readCountersAfter(Call setup) {
         return CounterReader.settleAndRead(runner, neutralSetup(setup));
     }

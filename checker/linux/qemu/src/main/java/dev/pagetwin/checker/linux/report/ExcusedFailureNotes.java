@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.report;
 
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelReport.Note;
 import dev.pagetwin.checker.linux.report.KernelReport.Relevance;
@@ -51,5 +53,14 @@ public final class ExcusedFailureNotes {
         List<String> names = findings.stream().map(Redaction::publishableName).distinct().toList();
         names.forEach(name -> summary.add(new FixedFailure(name)));
         names.forEach(name -> summary.note(Topic.FIXED, name));
+    }
+
+    /** The signatures of the new failures that the file of {@code --baseline} accepts. */
+    static List<String> signaturesInBaseline(List<TestResult> results, RunContext context) {
+        return results.stream()
+                .filter(test -> test.isNewFailure() && context.baseline().accepts(test.signature()))
+                .map(TestResult::signature)
+                .distinct()
+                .toList();
     }
 }

@@ -10,7 +10,6 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.result.VerdictLine;
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.patch.TreeFiles;
 import java.nio.file.Path;
@@ -56,7 +55,7 @@ public record KernelReport(
         List<Note> notes,
         Map<String, Long> counters,
         String passMessage) {
-    /** Decides where a note is shown. The complete report and JSON have every note. */
+    /** Decides where a {@link Note} is shown. The complete report and JSON have every note. */
     public enum Relevance {
         /** Specific to this run, and shown everywhere. */
         THIS_RUN,
@@ -87,8 +86,9 @@ public record KernelReport(
     public record SearchDescription(String extent, Supplier<Record> json, Supplier<Record> matrix) {}
 
     /**
-     * Returns a copy with further notes, in which {@code explain} has added details to each test result.
-     * {@code explain} must not change a verdict.
+     * Returns a copy with more details.
+     *
+     * @param explain adds details to a test result, and must not change its verdict
      */
     public KernelReport withExplanations(UnaryOperator<TestResult> explain, List<Note> furtherNotes) {
         return new KernelReport(
@@ -136,8 +136,7 @@ public record KernelReport(
     public RunResult resultWithAllNotes() {
         NoteRows rows = NoteRows.complete(notes);
         List<String> lines = rows.linesWithoutChanges();
-        // Drop the first row, Topic.OUTPUT. That row has the details of the user's tests, which this command prints
-        // anyway.
+        // Drop the first row, which has the details of the user's tests.
         int outputLines = rows.row(Topic.OUTPUT).size();
         return toResult(lines.subList(outputLines, lines.size()));
     }
@@ -148,73 +147,32 @@ public record KernelReport(
      */
     public RunResult resultWithMajorNotes() {
         List<Note> majorNotes = notes.stream().filter(Note::isInBriefForm).toList();
-        return new KernelReport(
-                        patchTitle, tests, behaviourChanges, caveats, coverage, /* search= */ null, majorNotes, counters, passMessage)
-                .resultWithAllNotes();
+        KernelReport shortened = new KernelReport(
+                patchTitle, tests, behaviourChanges, caveats, coverage, /* search= */ null, majorNotes, counters, passMessage);
+        return shortened.resultWithAllNotes();
     }
 
     /** The result of the command, with these lines as its summary. */
     private RunResult toResult(List<String> lines) {
-        return new RunResult(tests, lines, conclusion(), json(), this::html, /* hasCompleteReport= */ true);
+        return new RunResult(tests, lines, KernelConclusion.of(this), json(), this::html, /* hasCompleteReport= */ true);
     }
 
-    private Verdict verdict() {
+    Verdict verdict() {
         return new RunResult(tests, List.of()).verdict();
-    }
-
-    /**
-     * The last line of the report, without the verdict that starts the line. An example is
-     * {@code no new failure in 900 transitions; no behaviour change}.
-     */
-    private String conclusion() {
-        List<String> parts = new ArrayList<>(List.of(reasonForVerdict()));
-        if (verdict() == Verdict.PASS && coverage != null && !coverage.lines().isEmpty()) {
-            parts.add(coverage.linesRan());
-        }
-        if (!changesOrEmpty().isEmpty()) {
-            parts.add(Phrases.count(changesOrEmpty().size(), "behaviour change"));
-        } else if (verdict() == Verdict.PASS && behaviourChanges != null) {
-            parts.add("no behaviour change");
-        }
-        parts.addAll(caveats);
-        return String.join("; ", parts);
-    }
-
-    /**
-     * The main reason for the verdict: the titles of the first two new failures, or the message of a PASS, or else the
-     * message of the first inconclusive test.
-     */
-    private String reasonForVerdict() {
-        List<String> titles = tests.stream()
-                .filter(TestResult::isNewFailure)
-                .map(TestResult::title)
-                .distinct()
-                .toList();
-        if (!titles.isEmpty()) {
-            return "found " + Phrases.count(titles.size(), "new failure") + ": " + Phrases.first(2, titles);
-        }
-        return verdict() == Verdict.PASS
-                ? passMessage
-                : inconclusiveTests().map(TestResult::message).findFirst().orElse("no test ran");
     }
 
     private List<TestResult> changesOrEmpty() {
         return Objects.requireNonNullElse(behaviourChanges, List.of());
     }
 
-    private Stream<TestResult> inconclusiveTests() {
-        return tests.stream().filter(TestResult::isInconclusive);
-    }
-
-    /** The new failures, and then the inconclusive results. */
     private List<TestResult> failedAndInconclusiveTests() {
-        return Stream.concat(tests.stream().filter(TestResult::isNewFailure), inconclusiveTests())
+        return Stream.concat(tests.stream().filter(TestResult::isNewFailure), tests.stream().filter(TestResult::isInconclusive))
                 .toList();
     }
 
     /** The contents of the report file. */
     private String fileText() {
-        List<String> lines = new ArrayList<>(List.of(Output.oneLine(verdict() + ": " + conclusion()), ""));
+        List<String> lines = new ArrayList<>(List.of(Output.oneLine(verdict() + ": " + KernelConclusion.of(this)), ""));
         for (TestResult test : failedAndInconclusiveTests()) {
             lines.addAll(RunReport.lines(test, Colours.PLAIN));
             lines.add("");

@@ -53,7 +53,7 @@ public final class KernelSummary {
     /** The counters of all searches and tests. */
     private final Statistics counters = new Statistics();
 
-    /** The names and signatures of the behaviour changes reported so far. Further summaries share this set. */
+    /** The names and signatures of the behaviour changes reported so far, also by further searches. */
     private Set<String> reportedChanges = new HashSet<>();
 
     /**
@@ -63,7 +63,7 @@ public final class KernelSummary {
     private @Nullable List<TestResult> changes;
 
     /** The description of the search; null if there was none. */
-    private KernelReport.@Nullable SearchDescription searched;
+    private KernelReport.@Nullable SearchDescription search;
 
     /** Which changed lines have run; null until the coverage is known. */
     private @Nullable CoverageReport coverage;
@@ -179,8 +179,8 @@ public final class KernelSummary {
     // Counters.
 
     /** Sets the description of the search, and adds its counters. */
-    public void addSearch(KernelReport.SearchDescription search, Statistics counts) {
-        searched = search;
+    public void addSearch(KernelReport.SearchDescription description, Statistics counts) {
+        search = description;
         counters.add(counts);
     }
 
@@ -285,9 +285,9 @@ public final class KernelSummary {
      * @param name what sets the search apart, such as {@code with lockdep}
      */
     public void addFurtherSearch(KernelSummary further, String name, List<TestResult> furtherChanges) {
-        KernelReport.SearchDescription search = further.searched;
-        if (search != null) {
-            detailNote(Topic.SEARCHED, name + ": " + search.extent());
+        KernelReport.SearchDescription description = further.search;
+        if (description != null) {
+            detailNote(Topic.SEARCHED, name + ": " + description.extent());
         }
         // Of the further search's notes, keep only the notes on known failures and on triage.
         further.notes.stream()
@@ -311,8 +311,7 @@ public final class KernelSummary {
     /** Adds the results and notes of one kernel, in a run that tests several kernels. */
     public void addKernel(String name, KernelSummary kernel) {
         kernel.tests.forEach(test -> addWithDetails(test.withName(test.name() + " on " + name)));
-        // Skip the OUTPUT notes, which have the details of the tests, since these were just added again
-        // with the kernel's name.
+        // The OUTPUT notes have the details of the tests, which the line above has added with the kernel's name.
         kernel.notes.stream().filter(note -> note.topic() != Topic.OUTPUT).forEach(notes::add);
         kernel.caveats.forEach(this::addCaveat);
         counters.add(kernel.counters);
@@ -334,10 +333,14 @@ public final class KernelSummary {
                     Topic.SKIPPED,
                     Phrases.count(unreplayableCount, "counterexample") + " that this kernel cannot replay");
         }
-        noteAcceptedFailures(results, context);
+        List<String> accepted = ExcusedFailureNotes.signaturesInBaseline(results, context);
+        accepted.forEach(signature -> note(Topic.KNOWN, signature + " (accepted by --baseline)"));
+        if (!accepted.isEmpty()) {
+            caveats.add(accepted.size() + " accepted by --baseline");
+        }
         RunResult afterBaseline = context.baseline().apply(new RunResult(results, List.of()));
         boolean interrupted = context.stop().shouldStop();
-        // An interrupted run must not pass. RunResult.interrupted() returns results that ensure this.
+        // An interrupted run must not pass.
         List<TestResult> finalResults = (interrupted ? afterBaseline.interrupted() : afterBaseline).tests();
         return new KernelReport(
                 patch,
@@ -345,22 +348,10 @@ public final class KernelSummary {
                 changes,
                 caveats,
                 coverage,
-                searched,
+                search,
                 notes,
                 counters.byLabel(),
                 passMessage.isEmpty() ? "no new failure in " + describeExtent(finalResults) : passMessage);
-    }
-
-    private void noteAcceptedFailures(List<TestResult> results, RunContext context) {
-        List<String> accepted = results.stream()
-                .filter(test -> test.isNewFailure() && context.baseline().accepts(test.signature()))
-                .map(TestResult::signature)
-                .distinct()
-                .toList();
-        accepted.forEach(signature -> note(Topic.KNOWN, signature + " (accepted by --baseline)"));
-        if (!accepted.isEmpty()) {
-            caveats.add(accepted.size() + " accepted by --baseline");
-        }
     }
 
     /**
@@ -368,12 +359,14 @@ public final class KernelSummary {
      * counterexamples that it has replayed.
      */
     private String describeExtent(List<TestResult> finalResults) {
+        KernelReport.SearchDescription description = search;
+        if (description != null) {
+            return description.extent();
+        }
         long skipped = finalResults.stream()
                 .filter(test -> test.verdict() == Verdict.SKIP)
                 .count();
-        return searched != null
-                ? searched.extent()
-                : Phrases.count(finalResults.size() - skipped, "counterexample")
-                        + (skipped == 0 ? "" : "; " + skipped + " skipped");
+        String replayed = Phrases.count(finalResults.size() - skipped, "counterexample");
+        return skipped == 0 ? replayed : replayed + "; " + skipped + " skipped";
     }
 }

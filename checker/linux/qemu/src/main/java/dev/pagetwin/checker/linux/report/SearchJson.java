@@ -33,7 +33,7 @@ record SearchJson(
                 stateCount,
                 transitions.size(),
                 transitions.stream().filter(Transition::ranPatch).count(),
-                SearchReport.countWithResult(transitions, Result.COMPARED),
+                TransitionNotes.countWithResult(transitions, Result.COMPARED),
                 changes == null ? null : changes.stream().map(ChangeJson::of).toList());
     }
 

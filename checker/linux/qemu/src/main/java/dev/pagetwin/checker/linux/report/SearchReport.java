@@ -1,8 +1,10 @@
 package dev.pagetwin.checker.linux.report;
 
+import static dev.pagetwin.checker.linux.report.TransitionNotes.noteLeftOut;
+import static dev.pagetwin.checker.linux.report.TransitionNotes.withCommas;
+
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
-import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Counter;
@@ -11,14 +13,11 @@ import dev.pagetwin.checker.linux.search.Scheduler.Row;
 import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.search.Transition.Result;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.triage.compare.Change;
 import dev.pagetwin.checker.linux.triage.compare.Comparison;
-import dev.pagetwin.checker.litmus.syscall.Arg;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -63,17 +62,35 @@ public record SearchReport(
     public void addTo(KernelSummary summary, List<ReportedChange> changes) {
         List<Transition> transitions = corpus.transitions();
         long stateCount = transitions.stream().map(Transition::from).distinct().count();
+        TransitionNotes transitionNotes = new TransitionNotes(summary, corpus, transitions);
 
         describeStrategies(summary);
-        describeTransitions(summary, transitions, stateCount);
+        describeStates(summary, transitions, stateCount);
+        if (corpus.kernels().hasChangedCode()) {
+            transitionNotes.describePatchTransitions();
+        }
+        if (isExplore()) {
+            describeLimitsOfExplore(summary);
+        }
+        transitionNotes.describePartialTests();
+        transitionNotes.describeFailures(areAllFailuresKnown);
         describeFollowUps(summary);
         if (isFinished()) {
             StartValueNotes.addUnreached(summary, starts, transitions);
         }
         StartValueNotes.addUnconfirmed(summary, transitions);
         describeCounts(summary);
-        describeComparison(summary, transitions);
+        Comparison confirmedDifferences = comparison;
+        if (confirmedDifferences == null) {
+            summary.note(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
+        } else if (corpus.kernels().hasBase()) {
+            transitionNotes.describeUnreportedDifferences(confirmedDifferences);
+        }
+        summary.addSearch(describeSearch(transitions, stateCount, changes), corpus.total().statistics());
+    }
 
+    private KernelReport.SearchDescription describeSearch(
+            List<Transition> transitions, long stateCount, List<ReportedChange> changes) {
         Comparison confirmedDifferences = comparison;
         boolean wasCompared = confirmedDifferences != null && corpus.kernels().hasBase();
         List<ReportedChange> changesOrNull = wasCompared ? changes : null;
@@ -84,9 +101,7 @@ public record SearchReport(
         Supplier<Record> matrix = () -> Matrix.of(
                 Redaction.publishableTransitions(transitions, failuresOfBase),
                 confirmedDifferences == null ? List.of() : confirmedDifferences.changes());
-        summary.addSearch(
-                new KernelReport.SearchDescription(extent(), json, matrix),
-                corpus.total().statistics());
+        return new KernelReport.SearchDescription(extent(), json, matrix);
     }
 
     /** Says how many tests each strategy has run, such as {@code 900 transitions, 80 schedules}. */
@@ -117,71 +132,32 @@ public record SearchReport(
         }
     }
 
-    /** Notes how many states and transitions were tested, and how many were left out or tested only in part. */
-    private void describeTransitions(KernelSummary summary, List<Transition> transitions, long stateCount) {
+    /** Notes how many states were tested, and how many start states were left out. */
+    private void describeStates(KernelSummary summary, List<Transition> transitions, long stateCount) {
         Set<StartState> usedStarts = transitions.stream()
                 .map(transition -> transition.from().start())
                 .collect(Collectors.toSet());
-        summary.note(
-                Topic.TESTED,
-                Phrases.count(stateCount, "state")
-                        + " from " + Phrases.count(usedStarts.size(), "start state")
-                        + (isExhaustive() ? "; every call, to depth " + exploreDepth : "")
-                        + (hasRun(Strategy.RACES) ? "; raced in " + Phrases.count(corpus.racedStateCount(), "state") : ""));
+        String text = Phrases.count(stateCount, "state") + " from " + Phrases.count(usedStarts.size(), "start state");
+        if (isExhaustive()) {
+            text += "; every call, to depth " + exploreDepth;
+        }
+        if (hasRun(Strategy.RACES)) {
+            text += "; raced in " + Phrases.count(corpus.racedStateCount(), "state");
+        }
+        summary.note(Topic.TESTED, text);
+        long unusedStarts =
+                starts.stream().filter(start -> !usedStarts.contains(start)).count();
         // The note calls the start states covering, since together they contain every valid pair of values.
-        noteLeftOut(
-                summary,
-                starts.stream().filter(start -> !usedStarts.contains(start)).count(),
-                "covering start states, of " + starts.size());
-        if (corpus.kernels().hasChangedCode()) {
-            describePatchTransitions(
-                    summary, transitions.stream().filter(Transition::ranPatch).toList());
-        }
-        if (isExplore()) {
-            // explore never tries races. In a sequence, only the last call can be any call. The calls before it are
-            // limited to calls that build a state.
-            summary.note(
-                    Topic.LEFT_OUT,
-                    "races" + (exploreDepth > 1 ? "; before the last call, all but those that build states" : ""));
-        }
-        noteLeftOut(
-                summary, countWithResult(transitions, Result.MISSED_PATCH), "read-backs after calls that did not run the patch");
-        noteLeftOut(summary, countWithResult(transitions, Result.ABANDONED), "transitions that ended early");
-        // In an UNCHECKED program, the specification does not define what the calls read.
-        noteLeftOut(
-                summary,
-                transitions.stream()
-                        .filter(transition -> transition.program().uses(Arg.UNCHECKED))
-                        .count(),
-                "transitions whose reads only the base can judge");
-        describeFailures(summary, transitions);
+        noteLeftOut(summary, unusedStarts, "covering start states, of " + starts.size());
     }
 
     /**
-     * Notes how many transitions ran the patch, and how many changed branches ran. A transition is "compared in full"
-     * if it has run on both kernels, and everything observable was compared.
+     * Notes what {@code explore} never tries: races, and arbitrary calls before the last call of a sequence. The
+     * earlier calls are limited to those that build a state.
      */
-    private void describePatchTransitions(KernelSummary summary, List<Transition> patchTransitions) {
-        long paths = countPaths(patchTransitions.stream());
-        long comparedPaths =
-                countPaths(patchTransitions.stream().filter(transition -> transition.result() == Result.COMPARED));
-        summary.note(
-                Topic.TESTED,
-                Phrases.count(patchTransitions.size(), "transition") + " ran the patch, on "
-                        + Phrases.count(paths, "path") + "; " + withCommas(countWithResult(patchTransitions, Result.COMPARED))
-                        + " compared in full");
-        noteLeftOut(summary, paths - comparedPaths, "paths that were not compared with the base");
-
-        // This set has two elements for a branch that went both ways, and one for any other branch. So its size minus
-        // the number of branches is the number that went both ways.
-        Set<Trace.Branch> outcomes = corpus.total().branches();
-        long branches =
-                outcomes.stream().map(Trace.Branch::instruction).distinct().count();
-        if (branches > 0) {
-            summary.detailNote(
-                    Topic.SEARCHED,
-                    "changed branches that ran: " + branches + "; both ways: " + (outcomes.size() - branches));
-        }
+    private void describeLimitsOfExplore(KernelSummary summary) {
+        String earlierCalls = exploreDepth > 1 ? "; before the last call, all but those that build states" : "";
+        summary.note(Topic.LEFT_OUT, "races" + earlierCalls);
     }
 
     /** Says how many further calls the search has made in the states that differ from the base. */
@@ -195,30 +171,8 @@ public record SearchReport(
         }
     }
 
-    /** Counts the transitions that a failure has ended. */
-    private void describeFailures(KernelSummary summary, List<Transition> transitions) {
-        long withheld = countWithResult(transitions, Result.FAILED_PRIVATELY);
-        long failed = withheld + countWithResult(transitions, Result.FAILED);
-        if (failed > 0) {
-            // The note reads, for example, "bugs of the base ended 3 transitions".
-            String knownBugs = corpus.kernels().hasBase() ? "bugs of the base" : "known bugs";
-            String whose = areAllFailuresKnown ? knownBugs : "the failures above";
-            summary.backgroundNote(
-                    areAllFailuresKnown ? Topic.KNOWN : Topic.FAILED, whose + " ended " + Phrases.count(failed, "transition"));
-        }
-        noteLeftOut(summary, withheld, "failed transitions in the HTML report, since they may show a security bug");
-    }
-
     private boolean hasRun(Strategy strategy) {
         return strategyRows.stream().anyMatch(row -> row.strategy() == strategy);
-    }
-
-    /** The number of different paths through the changed code that these transitions took. */
-    private static long countPaths(Stream<Transition> patchTransitions) {
-        return patchTransitions
-                .map(transition -> transition.reach().path())
-                .distinct()
-                .count();
     }
 
     /** Adds some counters to the complete report, and says so if no race ran on two CPUs although it could have. */
@@ -241,43 +195,6 @@ public record SearchReport(
         if (!isExplore() && isFinished() && couldRaceOnTwoCpus && counts.get(Counter.ON_TWO_CPUS) == 0) {
             summary.backgroundNote(Topic.SKIPPED, Feature.TWO_CPUS + ": not reached within the budget");
         }
-    }
-
-    /** Notes the differences from the base that the report does not show as behaviour changes. */
-    private void describeComparison(KernelSummary summary, List<Transition> transitions) {
-        Comparison confirmedDifferences = comparison;
-        if (confirmedDifferences == null) {
-            summary.note(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
-        } else if (corpus.kernels().hasBase()) {
-            int timingDependent = confirmedDifferences.noisyTransitions();
-            // A failure is kept private if it may be a security bug.
-            noteLeftOut(
-                    summary,
-                    corpus.privateDifferenceCount(),
-                    "transitions that differ from the base after a failure that is kept private");
-            noteLeftOut(
-                    summary,
-                    transitions.stream().filter(Comparison::needsComparison).count(),
-                    "transitions with a difference that was not confirmed");
-            noteLeftOut(summary, timingDependent, "transitions whose differences depend on timing or on page frames");
-        }
-    }
-
-    /** Notes in the complete report how many things of a category were not tested, if any. */
-    private static void noteLeftOut(KernelSummary summary, long count, String category) {
-        if (count > 0) {
-            summary.detailNote(Topic.LEFT_OUT, category + ": " + withCommas(count));
-        }
-    }
-
-    static long countWithResult(List<Transition> transitions, Result result) {
-        return transitions.stream()
-                .filter(transition -> transition.result() == result)
-                .count();
-    }
-
-    private static String withCommas(long value) {
-        return String.format(Locale.ROOT, "%,d", value);
     }
 
     /** Whether the search has run to its end, and was not cut short by a failure or an interrupt. */

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Checks that the model, pagetwin's executable specification of the kernel, can explain what a real kernel does. This
@@ -63,10 +64,16 @@ public final class Conformance {
     public void search(KernelWorkload workload) {
         int comparedBefore = comparer.comparedCalls();
         WorkloadModel model = new WorkloadModel(workload, releaseChoices);
-        List<AgreedState> level = runStart(model);
+        AgreedState afterStart = runStart(model);
+        List<AgreedState> level = List.of();
         Set<AgreedState.Identity> visited = new HashSet<>();
-        level.forEach(state -> visited.add(state.identity()));
-        boolean searchesBeyondStart = recordEndStateAndDecideToGoOn(workload, level);
+        boolean searchesBeyondStart = false;
+        if (afterStart != null) {
+            level = List.of(afterStart);
+            visited.add(afterStart.identity());
+            boolean isNew = results.addEndState(workload, afterStart.identity());
+            searchesBeyondStart = isNew && results.countEndStates(workload.name()) <= MAX_END_STATES_SEARCHED;
+        }
         int maxDepth = searchesBeyondStart ? workload.depth() : 0;
         int depth = 0;
         for (; depth < maxDepth && !level.isEmpty(); depth++) {
@@ -77,32 +84,19 @@ public final class Conformance {
         results.sizeByWorkload.merge(workload.name(), size, SearchSize::plus);
     }
 
-    /**
-     * Compares the calls of a workload's start. Returns a list with the state after them, or an empty list if they were
-     * cut short.
-     */
-    private List<AgreedState> runStart(WorkloadModel model) {
+    /** Compares the calls of a workload's start. Returns the state after them, or null if they were cut short. */
+    private @Nullable AgreedState runStart(WorkloadModel model) {
         KernelWorkload workload = model.workload();
-        List<AgreedState> level = List.of(AgreedState.atBoot(model));
+        AgreedState state = AgreedState.atBoot(model);
         for (Call call : workload.start().calls()) {
-            // With one state and one call, the level stays a single state, or becomes empty and stays empty. The
-            // visited set is new each time, since a call of the start may lead back to an earlier state.
-            level = nextLevel(model, level, List.of(call), /* visited= */ new HashSet<>());
-            if (level.isEmpty()) {
-                // Only the first call that has left the level empty is kept.
+            AgreedState after = comparer.compare(model, state, call);
+            if (after == null) {
                 results.callThatEndedStart.putIfAbsent(workload.name(), call);
+                return null;
             }
+            state = after;
         }
-        return level;
-    }
-
-    /** Records the state after a workload's start, and returns whether the search should go on from it. */
-    private boolean recordEndStateAndDecideToGoOn(KernelWorkload workload, List<AgreedState> afterStart) {
-        if (afterStart.isEmpty()) {
-            return false;
-        }
-        boolean isNew = results.addEndState(workload, afterStart.get(0).identity());
-        return isNew && results.countEndStates(workload.name()) <= MAX_END_STATES_SEARCHED;
+        return state;
     }
 
     /** Makes each call in each state of a level, and returns the states that have not been visited yet. */

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
 import dev.pagetwin.checker.common.report.Colours;
-import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
@@ -15,7 +14,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -43,8 +41,7 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
      */
     public ConformanceReport withoutUnseenLimits() {
         Map<ModelLimit, List<String>> seen = new LinkedHashMap<>(titlesByLimit);
-        seen.replaceAll((limit, titles) ->
-                titles.stream().filter(title -> !mismatchesTitled(title).isEmpty()).toList());
+        seen.replaceAll((limit, titles) -> titles.stream().filter(this::wasSeen).toList());
         seen.values().removeIf(List::isEmpty);
         return new ConformanceReport(results, seen);
     }
@@ -111,26 +108,7 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
 
     /** What was searched, how much each side has shown, and each difference. */
     public List<String> lines(Colours colours) {
-        List<List<String>> paragraphs = new ArrayList<>();
-        paragraphs.add(workloadTable().lines(colours));
-        paragraphs.add(comparisonTable().lines(colours));
-        // This paragraph explains the column "followed". A workload that comes from a litmus test first makes the
-        // test's own calls. From a few of the states in which these end, the search then tries every call, which the
-        // language of litmus tests calls "any".
-        paragraphs.add(Wrap.words(
-                "followed: ",
-                "the distinct end states of a litmus test that any has followed, at most " + Conformance.MAX_END_STATES_SEARCHED
-                        + ". A case that is cut short has none."));
-        if (!results.missingFeatures.isEmpty()) {
-            paragraphs.add(Wrap.words("not modelled: ", String.join("; ", results.missingFeatures)));
-        }
-        if (!results.callThatEndedStart.isEmpty()) {
-            // The workloads whose fixed first calls could not all be compared.
-            List<String> stops = new ArrayList<>();
-            results.callThatEndedStart.forEach(
-                    (workload, call) -> stops.add(workload + " at " + call.type().text()));
-            paragraphs.add(Wrap.words("cut short: ", String.join("; ", stops)));
-        }
+        List<List<String>> paragraphs = new ConformanceExtent(results).paragraphs(colours);
         titlesByLimit.forEach((limit, titles) -> paragraphs.add(describeLimit(limit, titles)));
         unexplainedTitles().forEach(title -> paragraphs.add(describeDifference(unexplainedMismatches(title))));
         List<String> lines = new ArrayList<>();
@@ -141,31 +119,8 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
         return lines;
     }
 
-    /** The size of the search for each workload. */
-    private Table workloadTable() {
-        // A ">" aligns a column to the right.
-        Table table = new Table("workload", ">followed", ">states", ">calls", ">depth", "exhausted");
-        for (ConformanceResults.SearchSize workload : results.sizeByWorkload.values()) {
-            long endStates = results.countEndStates(workload.workload());
-            String followed = Math.min(endStates, Conformance.MAX_END_STATES_SEARCHED) + " of " + endStates;
-            String exhausted = workload.isExhausted() ? "yes" : "no";
-            table.row(workload.workload(), followed, workload.states(), workload.calls(), workload.depth(), exhausted);
-        }
-        return table;
-    }
-
-    /** How many states and changes of a page each side has shown. */
-    private Table comparisonTable() {
-        Table table = new Table("of one page", ">Linux", ">model", ">only Linux", ">only model");
-        addCounts(table, "states", results.inLinux.states(), results.inModel.states());
-        addCounts(table, "changes", results.inLinux.changes(), results.inModel.changes());
-        return table;
-    }
-
-    /** Adds a row with the size of each set, and the number of its elements that the other set lacks. */
-    private static <T extends Record> void addCounts(Table table, String name, Set<T> linux, Set<T> model) {
-        long inBoth = linux.stream().filter(model::contains).count();
-        table.row(name, linux.size(), model.size(), linux.size() - inBoth, model.size() - inBoth);
+    private boolean wasSeen(String title) {
+        return !mismatchesTitled(title).isEmpty();
     }
 
     private List<Mismatch> mismatchesTitled(String title) {
@@ -177,8 +132,8 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
         List<String> lines = new ArrayList<>(Wrap.words("limit: ", limit.difference() + " " + limit.reason()));
         for (String title : titles) {
             int calls = mismatchesTitled(title).size();
-            lines.addAll(Wrap.words(
-                    "  ", title + " (" + (calls == 0 ? "stale: not seen" : Phrases.count(calls, "call")) + ")"));
+            String frequency = calls == 0 ? "stale: not seen" : Phrases.count(calls, "call");
+            lines.addAll(Wrap.words("  ", title + " (" + frequency + ")"));
         }
         return lines;
     }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.search.replay;
 
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.oracle.CounterFileRemark;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Headlines;
 import dev.pagetwin.checker.linux.oracle.Runner;
@@ -164,7 +165,7 @@ final class KernelCexParser {
                 raceStacks,
                 parsedTitle.rule(),
                 // If the kernel crashed while a file of counters was read, the message names that file.
-                Failure.readCounterFile(message));
+                CounterFileRemark.pathIn(message));
     }
 
     private static Violation.Mismatch parseMismatch(String text) {

@@ -1,0 +1,29 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Writes and parses the end of a crash's message that names the file of a leak counter, as in
+ * {@code ", while reading /proc/slabinfo"}. A replay must read that file to crash the kernel again, and a
+ * counterexample file stores the path only in this remark.
+ */
+public final class CounterFileRemark {
+    private static final String WHILE_READING = ", while reading ";
+
+    private CounterFileRemark() {}
+
+    static String appendTo(String message, String path) {
+        return message + WHILE_READING + path;
+    }
+
+    /** Returns the {@link Failure#counterFile} that a message names; null if it names none. */
+    public static @Nullable String pathIn(String message) {
+        int start = message.lastIndexOf(WHILE_READING);
+        return start < 0 ? null : safePathOrNull(message.substring(start + WHILE_READING.length()));
+    }
+
+    /** Returns a path only if it is absolute and needs no quoting in C, such as {@code /proc/slabinfo}. */
+    static @Nullable String safePathOrNull(String path) {
+        return path.matches("/[\\w/.-]+") ? path : null;
+    }
+}
