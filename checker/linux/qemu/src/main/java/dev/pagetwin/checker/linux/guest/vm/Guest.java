@@ -46,6 +46,9 @@ final class Guest implements AutoCloseable {
     /** The wall-clock limit for a boot, which may run for several times as many instructions as a call. */
     private static final Duration BOOT_TIMEOUT = ANSWER_TIMEOUT.multipliedBy(6);
 
+    /** A message starts with its type, the number of its call, and the size of its payload. */
+    private static final int HEADER_BYTES = 3 * Integer.BYTES;
+
     private static final int MAX_MESSAGE_BYTES = 1 << 24;
     /** The exit code of a process that a signal has killed is this plus the signal's number. */
     private static final int KILLED_BY_SIGNAL = 128;
@@ -57,15 +60,13 @@ final class Guest implements AutoCloseable {
     private final DataInputStream messages;
     private final Console console;
     /** What the guest has reported during its boot and warm-up. */
-    private final Trace boot = new Trace();
-    /** See {@link #lacking()}. */
+    private final Trace bootTrace = new Trace();
     private @Nullable String lacking;
     /** Runs when a hook has stopped the guest for gdb. */
     private Runnable onWaitForGdb = () -> {};
 
     private int pageSize;
-    /** Whether the kernel has stalled or panicked. */
-    private boolean halted;
+    private boolean stalledOrPanicked;
 
     private boolean closed;
 
@@ -79,7 +80,7 @@ final class Guest implements AutoCloseable {
     /** Boots until the executor is ready, or the kernel has failed: see {@link #bootTrace()}. */
     static Guest boot(VmConfig config) {
         Guest guest = new Guest(config.host().sandbox(), start(config));
-        guest.exchange(Protocol.boot(config.changedCode(), config.settings()), guest.boot);
+        guest.exchange(RequestEncoder.boot(config.changedCode(), config.settings()), guest.bootTrace);
         return guest;
     }
 
@@ -102,7 +103,7 @@ final class Guest implements AutoCloseable {
     }
 
     Trace bootTrace() {
-        return boot;
+        return bootTrace;
     }
 
     /** The kernel's page size in bytes. */
@@ -118,7 +119,7 @@ final class Guest implements AutoCloseable {
 
     /** Returns whether the guest takes requests. After a panic or a stall it takes only a restore. */
     boolean alive() {
-        return !closed && !halted;
+        return !closed && !stalledOrPanicked;
     }
 
     boolean hasEnded() {
@@ -126,9 +127,9 @@ final class Guest implements AutoCloseable {
     }
 
     void restore(Protocol.Snapshot snapshot) {
-        byte[] request = Protocol.request(Protocol.Request.RESTORE, snapshot.ordinal());
-        if (halted) {
-            halted = false;
+        byte[] request = RequestEncoder.request(Protocol.Request.RESTORE, snapshot.ordinal());
+        if (stalledOrPanicked) {
+            stalledOrPanicked = false;
             // Which CPU QEMU runs next depends on the CPU that it ran last, and after a crash that may be any CPU. So
             // the snapshot is restored twice. The second restore then starts from the same CPU as in a run without a
             // crash.
@@ -139,9 +140,8 @@ final class Guest implements AutoCloseable {
 
     /** Installs hooks for the next exchange. */
     void install(Hooks hooks) {
-        // hooks.stopped() is the callback for a guest that has stopped at a hook.
         onWaitForGdb = hooks.stopped();
-        send(Protocol.hooks(hooks));
+        send(RequestEncoder.hooks(hooks));
     }
 
     /** Sends a request without waiting for an answer. If QEMU has ended, the next exchange says why. */
@@ -166,31 +166,31 @@ final class Guest implements AutoCloseable {
     Trace exchange(byte[] request, Trace trace) {
         send(request);
         // A watchdog: unless the future is completed with true in time, QEMU is killed, which ends the read.
-        CompletableFuture<Boolean> answered = new CompletableFuture<>();
-        Duration limit = trace == boot ? BOOT_TIMEOUT : ANSWER_TIMEOUT;
-        answered.completeOnTimeout(false, limit.toSeconds(), TimeUnit.SECONDS).thenAccept(inTime -> {
+        CompletableFuture<Boolean> answeredInTime = new CompletableFuture<>();
+        Duration limit = trace == bootTrace ? BOOT_TIMEOUT : ANSWER_TIMEOUT;
+        answeredInTime.completeOnTimeout(false, limit.toSeconds(), TimeUnit.SECONDS).thenAccept(inTime -> {
             if (!inTime) {
                 sandbox.kill(qemu);
             }
         });
         try {
-            receive(trace, answered);
+            receive(trace, answeredInTime);
         } catch (IOException e) {
-            throw describeExit(answered, limit);
+            throw describeExit(answeredInTime, limit);
         } catch (IndexOutOfBoundsException | BufferUnderflowException | IllegalArgumentException e) {
             close();
             throw new GuestException("the guest sent garbage, expected a message of the executor");
         } finally {
-            answered.complete(true);
+            answeredInTime.complete(true);
         }
         return trace;
     }
 
-    /** Reads messages into the trace, until a message ends the request. {@code answered} turns the watchdog off. */
-    private void receive(Trace trace, CompletableFuture<Boolean> answered) throws IOException {
+    /** Reads messages into the trace, until a message ends the request. {@code answeredInTime} turns the watchdog off. */
+    private void receive(Trace trace, CompletableFuture<Boolean> answeredInTime) throws IOException {
         Protocol.Message type;
         do {
-            ByteBuffer header = readBytes(3 * Integer.BYTES); // type, call and size of the payload
+            ByteBuffer header = readBytes(HEADER_BYTES);
             type = MESSAGES[header.getInt()];
             int call = header.getInt();
             int payloadBytes = Objects.checkIndex(header.getInt(), MAX_MESSAGE_BYTES);
@@ -201,14 +201,13 @@ final class Guest implements AutoCloseable {
                     lacking = StandardCharsets.US_ASCII.decode(payload).toString();
                 case STOPPED -> {
                     // Turns the watchdog off, since the user may spend any time in gdb.
-                    answered.complete(true);
+                    answeredInTime.complete(true);
                     onWaitForGdb.run();
                 }
                 default -> trace.add(type, call, payload);
             }
-            halted = type == Protocol.Message.STALL || type == Protocol.Message.RESET;
-        } while (!halted && type != Protocol.Message.READY && type != Protocol.Message.STEP);
-        // console.next() returns what the kernel has printed during this request.
+            stalledOrPanicked = type == Protocol.Message.STALL || type == Protocol.Message.RESET;
+        } while (!stalledOrPanicked && type != Protocol.Message.READY && type != Protocol.Message.STEP);
         trace.finish(trace.end(), console.next());
         if (type == Protocol.Message.RESET && !trace.console().contains("Kernel panic")) {
             close();
@@ -223,11 +222,11 @@ final class Guest implements AutoCloseable {
     }
 
     /** Waits for a QEMU that has closed its output, and describes how it ended. */
-    private GuestException describeExit(CompletableFuture<Boolean> answered, Duration limit) {
+    private GuestException describeExit(CompletableFuture<Boolean> answeredInTime, Duration limit) {
         int code = qemu.onExit().join().exitValue();
         String text = console.next();
         close();
-        boolean timedOut = !answered.getNow(/* valueIfAbsent= */ true);
+        boolean timedOut = !answeredInTime.getNow(/* valueIfAbsent= */ true);
         if (timedOut) {
             return new GuestException("QEMU did not answer for " + limit.toMinutes() + " minutes");
         }

@@ -80,7 +80,7 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
             int process, long address, long descriptor, long pfn, long slot, boolean exclusive, int blockFolios) {
         /** Whether this is part of a PMD mapping, whose descriptor has the type "block". */
         public boolean pmd() {
-            return blockFolios > 0 && (descriptor & MmuTrace.PAGE_OR_TABLE) == 0;
+            return blockFolios > 0 && (descriptor & Arm64Decoder.PAGE_OR_TABLE) == 0;
         }
     }
 

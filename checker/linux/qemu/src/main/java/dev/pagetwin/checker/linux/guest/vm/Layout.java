@@ -25,8 +25,8 @@ public record Layout(Map<String, Long> values) {
     /** A name (group 1), followed by a hexadecimal address (group 2) or a decimal number (group 3). */
     private static final Pattern LINE = Pattern.compile("(?m)^([A-Z_]+) (?:0x(\\p{XDigit}{16})|(-?\\d{1,18}))$");
 
-    /** The values that tell task context from interrupts, and private memory from shared. */
-    private static final List<String> CONTEXTS = List.of(
+    /** The values by which a footprint tells task context from interrupts, and private memory from shared. */
+    private static final List<String> FOOTPRINT_NAMES = List.of(
             "PREEMPT_COUNT", "INTERRUPT_MASK", "TASK_BYTES", "STACK_BYTES", "__PER_CPU_START", "PCPU_UNIT_SIZE");
 
     /**
@@ -52,6 +52,7 @@ public record Layout(Map<String, Long> values) {
                 "CLUSTERS CLUSTER_BYTES CLUSTER_TABLE CLUSTER_SLOTS TABLE_COUNT_SHIFT TABLE_COUNT_MAX SHMEM_SWAPLIST"),
         SAVED_TAGS("MTE_PAGES XARRAY_HEAD NODE_SHIFT NODE_SLOTS NODE_SIZE");
 
+        /** The required names, followed by the alternative groups of names. */
         private final List<List<String>> groups;
 
         /**
@@ -61,6 +62,14 @@ public record Layout(Map<String, Long> values) {
         Part(String... groups) {
             this.groups =
                     Stream.of(groups).map(names -> List.of(names.split(" "))).toList();
+        }
+
+        private List<String> requiredNames() {
+            return groups.get(0);
+        }
+
+        private List<List<String>> alternativeGroups() {
+            return groups.subList(1, groups.size());
         }
     }
 
@@ -85,9 +94,8 @@ public record Layout(Map<String, Long> values) {
     public List<String> missing(Part part) {
         List<String> missing = new ArrayList<>();
         for (Part needed : List.of(Part.values()).subList(0, part.ordinal() + 1)) {
-            missing.addAll(missing(needed.groups.get(0)));
-            needed.groups.stream()
-                    .skip(1)
+            missing.addAll(missing(needed.requiredNames()));
+            needed.alternativeGroups().stream()
                     .map(this::missing)
                     .min(Comparator.comparingInt(List::size))
                     .ifPresent(missing::addAll);
@@ -97,7 +105,7 @@ public record Layout(Map<String, Long> values) {
 
     /** The missing names that prevent the plugin from recording a {@link Footprint}. */
     public List<String> missingForFootprints() {
-        return missing(CONTEXTS);
+        return missing(FOOTPRINT_NAMES);
     }
 
     private List<String> missing(List<String> names) {
@@ -108,7 +116,7 @@ public record Layout(Map<String, Long> values) {
     static Stream<String> names() {
         return Stream.concat(
                         Stream.of(Part.values()).flatMap(part -> part.groups.stream()),
-                        Stream.of(CONTEXTS, List.of(POISON, ALLOCATOR_HOOK)))
+                        Stream.of(FOOTPRINT_NAMES, List.of(POISON, ALLOCATOR_HOOK)))
                 .flatMap(List::stream);
     }
 
@@ -121,7 +129,7 @@ public record Layout(Map<String, Long> values) {
                 group.forEach(name -> argument.add(Long.toHexString(usable ? values.getOrDefault(name, 0L) : 0)));
             }
         }
-        Stream.concat(CONTEXTS.stream(), Stream.of(POISON, ALLOCATOR_HOOK))
+        Stream.concat(FOOTPRINT_NAMES.stream(), Stream.of(POISON, ALLOCATOR_HOOK))
                 .forEach(name -> argument.add(Long.toHexString(values.getOrDefault(name, 0L))));
         return argument.toString();
     }

@@ -3,33 +3,20 @@ package dev.pagetwin.checker.linux.guest.vm;
 import dev.pagetwin.checker.linux.guest.vm.Protocol.Request;
 import dev.pagetwin.checker.linux.guest.vm.Protocol.Snapshot;
 import dev.pagetwin.checker.litmus.syscall.Arg;
-import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A {@link Vm} that runs a real kernel in QEMU.
+ * A {@link Vm} that runs a real kernel in QEMU. {@link QemuBoot} creates it. It turns each method call into a request
+ * to its {@link Guest}, which is the running QEMU process, and remembers the requests since the initial state.
  *
  * <p>It has two ways of returning to an earlier state. Normally the QEMU plugin saves and restores snapshots. If this
  * QEMU cannot do that, the VM boots again and repeats the requests that led to the state, which works because the guest
  * is deterministic. {@link #slowBecause} then gives the reason.
- *
- * <p>A {@link Guest} is one running QEMU process, and this class sends it <em>requests</em>, such as "run this
- * program". The <em>executor</em> is pagetwin's program in the guest, which serves the requests. The <em>initial
- * state</em> is the guest after its boot and a short warm-up. In that state, free pages hold <em>stale</em> data and
- * MTE tags, so that a test notices if it is given uninitialised memory. A program can <em>pause</em> between its calls,
- * and be continued later with further calls.
  */
 final class QemuVm implements Vm {
-    /**
-     * The empty program, which warms the kernel up. A bug that shows during the warm-up cannot be reported with a
-     * program that reproduces it, so the warm-up runs as little of the kernel as it can.
-     */
-    private static final Program EMPTY = new Program(Call.of(CallType.SETUP), List.of());
-
     /** A program that has paused after {@code calls} calls, and its trace so far. */
     private record Pause(Program program, int calls, Trace trace) {
         /**
@@ -51,103 +38,27 @@ final class QemuVm implements Vm {
      * @param before the state before the last request; null for the initial state
      * @param pause the paused program, or null if there is none
      */
-    private record State(
-            @Nullable State before,
+    private record RequestHistory(
+            @Nullable RequestHistory before,
             byte[] request,
             @Nullable Pause pause) {}
 
-    /**
-     * The results of a short run. They depend on memory, the clock, timers and interrupts, so two runs from one
-     * snapshot give equal samples only if the snapshot restores all of those.
-     */
-    private record Sample(String completion, long runInstructions, long settleInstructions, Trace.End end) {}
-
-    private static final State INITIAL = new State(/* before= */ null, new byte[0], /* pause= */ null);
+    private static final RequestHistory INITIAL = new RequestHistory(/* before= */ null, new byte[0], /* pause= */ null);
 
     private final VmConfig config;
     /** Why this VM must boot again to return to a state; null if snapshots work. */
-    private final @Nullable String slowBecause;
+    private final @Nullable String whyNoSnapshots;
 
     private Guest guest;
     /** The state that the guest is in. */
-    private State state = INITIAL;
+    private RequestHistory state = INITIAL;
     /** The state to which {@link #restore} returns. */
-    private State savedState = INITIAL;
+    private RequestHistory savedState = INITIAL;
 
-    QemuVm(VmConfig config, Guest guest, @Nullable String slowBecause) {
+    QemuVm(VmConfig config, Guest guest, @Nullable String whyNoSnapshots) {
         this.config = config;
         this.guest = guest;
-        this.slowBecause = slowBecause;
-    }
-
-    /** Boots, and tests the snapshots. */
-    static QemuVm boot(VmConfig config) {
-        Guest guest = initialState(config);
-        // What this QEMU lacks for snapshots, or null if it can take them.
-        String lacking = guest.lacking();
-        if (lacking != null) {
-            // The executor then writes the stale tags itself, and it reaches only 8 MB. See initialState().
-            return new QemuVm(config, guest, "QEMU lacks " + lacking + "; also, only 8 MB of free pages hold tags");
-        }
-        // The snapshots cannot be tested if the kernel has crashed during its boot. The caller sees the crash in the
-        // boot trace.
-        String snapshotProblem = guest.alive() ? testSnapshots(config, guest) : null;
-        if (snapshotProblem == null) {
-            return new QemuVm(config, guest, /* slowBecause= */ null);
-        }
-        // The failed test has left the guest in an unknown state, so boot a fresh guest.
-        guest.close();
-        return new QemuVm(config, initialState(config), "QEMU's snapshots failed their test: " + snapshotProblem);
-    }
-
-    /**
-     * Boots a guest, and brings it to the initial state with three requests. The empty program turns swap on, and lets
-     * the kernel make its one-time allocations. {@code SETTLE} lets the kernel finish its deferred work.
-     * {@code SCRIBBLE} fills free pages with stale data.
-     */
-    static Guest initialState(VmConfig config) {
-        Guest guest = Guest.boot(config);
-        // With snapshots, the plugin puts the stale tags on free pages. Without them, SCRIBBLE has to do that, which
-        // its argument 1 asks for.
-        boolean canTakeSnapshots = guest.lacking() == null;
-        int withTags = canTakeSnapshots ? 0 : 1;
-        for (byte[] request : List.of(
-                Protocol.run(EMPTY, /* profile= */ false, Protocol.NO_CALL),
-                Protocol.request(Request.SETTLE, /* argument= */ 0),
-                Protocol.request(Request.SCRIBBLE, withTags))) {
-            if (guest.alive()) {
-                guest.exchange(request, guest.bootTrace());
-            }
-        }
-        return guest;
-    }
-
-    /** Saves the initial state and runs twice from it. Returns what went wrong, or null if snapshots work. */
-    private static @Nullable String testSnapshots(VmConfig config, Guest guest) {
-        try {
-            guest.send(Protocol.request(Request.SAVE, Snapshot.INITIAL.ordinal()));
-            QemuVm vm = new QemuVm(config, guest, /* slowBecause= */ null);
-            Sample first = vm.sample();
-            Sample second = vm.sample();
-            return first.equals(second) ? null : "two runs from one snapshot differ";
-        } catch (GuestException e) {
-            return String.valueOf(e.getMessage());
-        }
-    }
-
-    private boolean hasSnapshots() {
-        return slowBecause == null;
-    }
-
-    /**
-     * Runs the empty program, lets the kernel settle, and goes back to the initial state. Returns what was measured.
-     */
-    private Sample sample() {
-        Trace run = run(EMPTY, /* profile= */ false);
-        Trace settled = guest.alive() ? settle() : run;
-        reset();
-        // completion(0) is the result of the setup, with its start and end time.
-        return new Sample(String.valueOf(run.completion(0)), run.instructions(), settled.instructions(), settled.end());
+        this.whyNoSnapshots = whyNoSnapshots;
     }
 
     @Override
@@ -170,7 +81,7 @@ final class QemuVm implements Vm {
     public void save() {
         // No new snapshot is needed if the guest is in the initial state or in the saved state.
         if (hasSnapshots() && state != savedState && state != INITIAL) {
-            guest.send(Protocol.request(Request.SAVE, Snapshot.POINT.ordinal()));
+            guest.send(RequestEncoder.request(Request.SAVE, Snapshot.POINT.ordinal()));
         }
         savedState = state;
     }
@@ -188,14 +99,18 @@ final class QemuVm implements Vm {
         rebootAndReplay();
     }
 
+    private boolean hasSnapshots() {
+        return whyNoSnapshots == null;
+    }
+
     /** Reaches the saved state without a snapshot: boots again, and repeats the requests that led to it. */
     private void rebootAndReplay() {
         guest.close();
-        guest = initialState(config);
+        guest = QemuBoot.bootAndWarmUp(config);
         List<byte[]> requests = new ArrayList<>();
         // Walk back to the initial state, and collect the requests with the oldest first.
-        for (State step = savedState; step != null && step != INITIAL; step = step.before()) {
-            requests.add(0, step.request());
+        for (RequestHistory past = savedState; past != null && past != INITIAL; past = past.before()) {
+            requests.add(0, past.request());
         }
         requests.forEach(request -> guest.exchange(request, new Trace()));
     }
@@ -203,7 +118,7 @@ final class QemuVm implements Vm {
     /** @throws IllegalArgumentException if a program is paused, and this one does not continue it */
     @Override
     public Trace run(Program program, boolean profile) {
-        return exchange(Protocol.run(program, profile, Protocol.NO_CALL), traceSoFar(program));
+        return recordAndExchange(RequestEncoder.run(program, profile, Protocol.NO_CALL), traceSoFar(program));
     }
 
     /** @throws IllegalArgumentException if a program is paused, and this one does not continue it */
@@ -223,25 +138,25 @@ final class QemuVm implements Vm {
     public Trace runTo(Program program, int calls, boolean profile) {
         Pause earlier = state.pause();
         boolean alreadyPassed = earlier != null && calls <= earlier.calls();
-        if (alreadyPassed || !endsStep(program, calls)) {
+        if (alreadyPassed || !canPauseAfter(program, calls)) {
             throw new IllegalArgumentException("found call " + calls + ", expected the end of a later step");
         }
         // Calls are numbered from 1, and the request names the call before which to pause.
         int nextCall = calls + 1;
-        Trace trace = exchange(Protocol.run(program, profile, nextCall), traceSoFar(program));
+        Trace trace = recordAndExchange(RequestEncoder.run(program, profile, nextCall), traceSoFar(program));
         if (trace.end() == Trace.End.PAUSED) {
-            // exchange() has recorded the new state. Add the pause to that state.
-            state = new State(state.before(), state.request(), new Pause(program, calls, trace));
+            // recordAndExchange() has recorded the new state. Add the pause to that state.
+            state = new RequestHistory(state.before(), state.request(), new Pause(program, calls, trace));
         }
         return trace;
     }
 
     /**
-     * Whether a step ends after this many calls, so that the program can pause there. A step is one call together with
-     * the calls that race with it. The first call's argument {@link Arg#RACE} says how many racing calls follow.
+     * Whether the program can pause after this many calls, which it cannot do inside a race. A call's argument
+     * {@link Arg#RACE} says how many of the following calls race with it.
      */
-    private static boolean endsStep(Program program, int calls) {
-        // Go from step to step, until the wanted number of calls is reached or passed.
+    private static boolean canPauseAfter(Program program, int calls) {
+        // Skip each call together with its racing calls, until the wanted number of calls is reached or passed.
         int end = 0;
         while (end < Math.min(calls, program.calls().size())) {
             end += 1 + program.calls().get(end).get(Arg.RACE);
@@ -266,19 +181,19 @@ final class QemuVm implements Vm {
 
     @Override
     public Trace settle() {
-        return betweenPrograms(Protocol.request(Request.SETTLE, /* argument= */ 0));
+        return exchangeBetweenPrograms(RequestEncoder.request(Request.SETTLE));
     }
 
     @Override
     public Trace read(String path) {
-        return betweenPrograms(Protocol.read(path));
+        return exchangeBetweenPrograms(RequestEncoder.read(path));
     }
 
     /** @throws GuestException if the guest cannot write the file */
     @Override
     public void write(String path, byte[] content) {
-        for (byte[] request : Protocol.write(path, content)) {
-            Trace trace = betweenPrograms(request);
+        for (byte[] request : RequestEncoder.write(path, content)) {
+            Trace trace = exchangeBetweenPrograms(request);
             if (trace.end() != Trace.End.DONE || !trace.errors().isEmpty()) {
                 throw new GuestException("the guest cannot write " + path);
             }
@@ -287,26 +202,26 @@ final class QemuVm implements Vm {
 
     @Override
     public Trace execute(int delay) {
-        return betweenPrograms(Protocol.request(Request.EXECUTE, delay));
+        return exchangeBetweenPrograms(RequestEncoder.request(Request.EXECUTE, delay));
     }
 
     @Override
     public Trace proceed() {
         // A user's program is never saved while it runs, so this request need not be recorded in the state.
-        return guest.exchange(Protocol.request(Request.PROCEED, /* argument= */ 0), new Trace());
+        return guest.exchange(RequestEncoder.request(Request.PROCEED), new Trace());
     }
 
     /** Sends a request that is not allowed while a program is paused. */
-    private Trace betweenPrograms(byte[] request) {
+    private Trace exchangeBetweenPrograms(byte[] request) {
         if (state.pause() != null) {
             throw new IllegalStateException("a program is paused");
         }
-        return exchange(request, new Trace());
+        return recordAndExchange(request, new Trace());
     }
 
     /** Sends a request and collects the answer. The request is recorded, so that the new state can be rebuilt. */
-    private Trace exchange(byte[] request, Trace trace) {
-        state = new State(state, request, /* pause= */ null);
+    private Trace recordAndExchange(byte[] request, Trace trace) {
+        state = new RequestHistory(state, request, /* pause= */ null);
         return guest.exchange(request, trace);
     }
 
@@ -317,7 +232,7 @@ final class QemuVm implements Vm {
 
     @Override
     public @Nullable String slowBecause() {
-        return slowBecause;
+        return whyNoSnapshots;
     }
 
     @Override

@@ -146,7 +146,7 @@ public record VmConfig(
 
     @Override
     public Vm boot(Call setup) {
-        return QemuVm.boot(forSetup(setup));
+        return QemuBoot.boot(forSetup(setup));
     }
 
     /** Returns this guest with {@link #footprints} on, or null if the layout lacks what the plugin needs for them. */

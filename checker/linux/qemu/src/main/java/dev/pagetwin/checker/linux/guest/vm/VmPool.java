@@ -32,13 +32,11 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     private final Deque<FutureTask<Vm>> backgroundBoots = new ConcurrentLinkedDeque<>();
     private final Map<Class<?>, Record> remembered = new ConcurrentHashMap<>();
     private @Nullable String symbols;
-    /**
-     * The pools for the two variants of this image: see {@link #recording()} and {@link #readingState(Supplier)}. Each
-     * is created on first use.
-     */
+    /** The pool for {@link #recording()}; null until it is first needed. */
     private @Nullable VmPool recording;
-
+    /** The pool for {@link #readingState(Supplier)}; null until it is first needed. */
     private @Nullable VmPool readingState;
+
     private volatile boolean closed;
 
     public VmPool(Vm.Image image) {
@@ -104,8 +102,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     public void release(Call setup, Vm vm) {
         try {
             // Without snapshots a reset is a new boot, so keeping the VM would save nothing.
-            boolean hasSnapshots = vm.slowBecause() == null;
-            if (hasSnapshots) {
+            if (vm.slowBecause() == null) {
                 vm.reset();
                 keep(setup, vm);
                 return;
@@ -145,9 +142,9 @@ public final class VmPool implements Vm.Image, AutoCloseable {
 
     @Override
     public synchronized Vm.@Nullable Image recording() {
-        Vm.Image slower = image.recording();
-        if (recording == null && slower != null) {
-            recording = new VmPool(slower);
+        Vm.Image variant = image.recording();
+        if (recording == null && variant != null) {
+            recording = new VmPool(variant);
         }
         return recording;
     }
@@ -156,12 +153,12 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     public synchronized Vm.Image readingState(Supplier<Layout> stockLayout) {
         VmPool pool = readingState;
         if (pool == null) {
-            Vm.Image reading = image.readingState(stockLayout);
-            // The image needs no variant for this, so neither does the pool.
-            if (reading == image) {
+            Vm.Image variant = image.readingState(stockLayout);
+            // This pool's own VMs serve the purpose, so no second pool is needed.
+            if (variant == image) {
                 return this;
             }
-            pool = new VmPool(reading);
+            pool = new VmPool(variant);
             readingState = pool;
         }
         return pool;
@@ -185,13 +182,11 @@ public final class VmPool implements Vm.Image, AutoCloseable {
         backgroundBoots.clear();
         idle.values().forEach(vms -> vms.forEach(Vm::close));
         idle.clear();
-        VmPool recordingPool = recording;
-        if (recordingPool != null) {
-            recordingPool.close();
+        if (recording != null) {
+            recording.close();
         }
-        VmPool readingPool = readingState;
-        if (readingPool != null) {
-            readingPool.close();
+        if (readingState != null) {
+            readingState.close();
         }
     }
 }

@@ -35,7 +35,7 @@ public final class FakeQemu {
         finish(defect.equals("panic") ? panic() : Protocol.Message.READY);
         FakeQemu qemu = new FakeQemu(defect);
         while (true) {
-            qemu.serve(read(Protocol.read("").length));
+            qemu.serve(read(RequestEncoder.read("").length));
         }
     }
 

@@ -45,7 +45,7 @@ public final class FakeVmServer implements AutoCloseable {
 
     private static final Arg[] ARGS = Arg.values();
     private static final CallType[] TYPES = CallType.values();
-    private static final int REQUEST_SIZE = Protocol.read("").length;
+    private static final int REQUEST_SIZE = RequestEncoder.read("").length;
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
 

@@ -55,7 +55,7 @@ class GuestReportsTest {
 
     @Test
     void observesOnlyTheThpSizesThatAreEnabled() {
-        try (Vm vm = QemuVm.boot(SnapshotTest.stock())) {
+        try (Vm vm = QemuBoot.boot(SnapshotTest.stock())) {
             assertThat(thpStatistics(vm, "order=0")).isEmpty();
             assertThat(thpStatistics(vm, "order=4"))
                     .containsEntry("anon_fault_alloc in hugepages-64kB", 1L)
@@ -67,7 +67,7 @@ class GuestReportsTest {
 
     @Test
     void aKernelWithoutThpStatisticsReportsTheRest() {
-        try (Vm vm = QemuVm.boot(SnapshotTest.stock("6.1"))) {
+        try (Vm vm = QemuBoot.boot(SnapshotTest.stock("6.1"))) {
             assertThat(thpStatistics(vm, "order=9")).isEmpty();
         }
     }

@@ -72,8 +72,8 @@ public class SnapshotTest {
     void monitoringChangesNoResult() {
         Program program = Program.parse(PREFIX + "fork child=B; store data=2; madvise.pageout len=16; read len=16"
                 + "; thp order=4; mmap len=16; store data=3; mprotect prot=ro");
-        try (Vm watched = QemuVm.boot(stock());
-                Vm plain = QemuVm.boot(stock().withParameters(VmConfig.NO_MONITORS))) {
+        try (Vm watched = QemuBoot.boot(stock());
+                Vm plain = QemuBoot.boot(stock().withParameters(VmConfig.NO_MONITORS))) {
             Trace withWatch = watched.run(program, /* profile= */ false);
             Trace without = plain.run(program, /* profile= */ false);
             for (int call = 0; call <= program.calls().size(); call++) {
@@ -110,8 +110,8 @@ public class SnapshotTest {
         assumeTrue(config.host().qemuVersion().hasFastPaths(), "this QEMU has no fast paths");
         Program guest =
                 Program.parse(PREFIX + "guest.stg len=4 tag=5; madvise.pageout len=16; guest.ldg len=4; kswapd");
-        try (Vm fast = QemuVm.boot(config);
-                Vm slow = QemuVm.boot(config.withParameters(VmConfig.NO_FAST_PATHS))) {
+        try (Vm fast = QemuBoot.boot(config);
+                Vm slow = QemuBoot.boot(config.withParameters(VmConfig.NO_FAST_PATHS))) {
             assertThat(List.of(fast, slow))
                     .extracting(vm -> vm.bootTrace().fastPaths())
                     .containsExactly(true, false);
@@ -134,7 +134,7 @@ public class SnapshotTest {
     void aBranchGoesWhereThePluginSays() {
         BitSet allInstructions = new BitSet();
         allInstructions.set(0, Protocol.TEXT_INSTRUCTIONS);
-        try (Vm vm = QemuVm.boot(stock().withChangedCode(allInstructions))) {
+        try (Vm vm = QemuBoot.boot(stock().withChangedCode(allInstructions))) {
             Trace trace = vm.run(RACE, /* profile= */ false);
             // A branch ends its block, so the next instruction starts one if the branch is not taken.
             Map<Boolean, List<Boolean>> nextRan = trace.branches().stream()
@@ -150,7 +150,7 @@ public class SnapshotTest {
     @Test
     void aVmOutlivesTheThreadThatBootedIt() throws InterruptedException {
         AtomicReference<Vm> booted = new AtomicReference<>();
-        Thread thread = new Thread(() -> booted.set(QemuVm.boot(stock())));
+        Thread thread = new Thread(() -> booted.set(QemuBoot.boot(stock())));
         thread.start();
         thread.join();
         try (Vm vm = booted.get()) {
@@ -167,8 +167,8 @@ public class SnapshotTest {
                 .forSetup(RACE.setup().with(Arg.CPUS, cpus));
         assumeTrue(cpus == 1 || config.host().qemuVersion().repeatsTwoCpus(), "two CPUs do not repeat in this QEMU");
         Program race = new Program(RACE.setup().with(Arg.CPUS, cpus), RACE.calls());
-        try (Vm vm = QemuVm.boot(config);
-                Vm booting = new QemuVm(config, QemuVm.initialState(config), "a test")) {
+        try (Vm vm = QemuBoot.boot(config);
+                Vm booting = new QemuVm(config, QemuBoot.bootAndWarmUp(config), "a test")) {
             assertThat(vm.slowBecause()).isNull();
             Trace first = booting.run(race, /* profile= */ true);
             assertThat(first.completion(race.calls().size())).isNotNull();
@@ -202,7 +202,7 @@ public class SnapshotTest {
     @ParameterizedTest
     @ValueSource(strings = {"", VmConfig.NO_FAST_PATHS})
     void memoryThatWasIdleSinceASavedPointIsRestored(String parameters) {
-        try (Vm vm = QemuVm.boot(stock().withParameters(parameters))) {
+        try (Vm vm = QemuBoot.boot(stock().withParameters(parameters))) {
             List<Object> expected = contents(vm.run(RACE, /* profile= */ true));
             vm.reset();
             for (int point : List.of(3, 4)) {

@@ -1,0 +1,215 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import dev.pagetwin.spec.monitor.Descriptor;
+import dev.pagetwin.spec.monitor.MmuEvent.Barrier;
+import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Decodes page table descriptors, TLB invalidation instructions (TLBI) and barriers (DSB), which are encoded as in the
+ * Arm Architecture Reference Manual. {@link MmuEventDecoder} builds its events from the results.
+ *
+ * <p>Throughout, {@code pageBits} is the log2 of the page size.
+ */
+final class Arm64Decoder {
+    /**
+     * The memory type of a page with MTE tags. A descriptor gives its type as an index into the register MAIR_EL1, and
+     * Linux has used this index since 5.13.
+     */
+    private static final int TAGGED_MEMORY_TYPE = 1;
+
+    /**
+     * The descriptor bits for memory type (2 to 4), shareability (8 and 9) and not-global (11).
+     */
+    private static final long ATTRIBUTES = 7 << 2 | 3 << 8 | 1 << 11;
+
+    /**
+     * The largest {@code shift} of a block, an entry above the last level that maps memory directly. With 48 address
+     * bits, no block is larger than 1 GB.
+     */
+    private static final int MAX_BLOCK_BITS = 30;
+
+    /** Set in a page or table descriptor, and clear in a block descriptor. */
+    static final long PAGE_OR_TABLE = 1 << 1;
+
+    // The positions of bits in a descriptor. DBM is "dirty bit modifier"; PXN and UXN forbid execution.
+    private static final int VALID_BIT = 0;
+    private static final int USER_BIT = 6;
+    private static final int READ_ONLY_BIT = 7;
+    private static final int ACCESSED_BIT = 10;
+    private static final int DBM_BIT = 51;
+    private static final int CONTIGUOUS_BIT = 52;
+    private static final int PXN_BIT = 53;
+    private static final int UXN_BIT = 54;
+    private static final int SOFTWARE_DIRTY_BIT = 55;
+    private static final int SPECIAL_BIT = 56;
+
+    /** The width of an address. In a TLBI's operand, the ASID starts at this bit too. */
+    private static final int ADDRESS_BITS = 48;
+
+    // The values of a TLBI's field CRm: which CPUs it reaches, and whether its operand is a range of addresses.
+    private static final int CRM_INNER_SHAREABLE_RANGE = 2;
+    private static final int CRM_OUTER_SHAREABLE_RANGE = 5;
+    private static final int CRM_LOCAL_RANGE = 6;
+
+    // The values of a TLBI's field op2 that apply to every ASID.
+    private static final int OP2_VMALLE1 = 0;
+    private static final int OP2_VAAE1 = 3;
+    private static final int OP2_VAALE1 = 7;
+
+    private Arm64Decoder() {}
+
+    /**
+     * Decodes a descriptor, or returns null if it is invalid.
+     *
+     * @param shift the log2 of the bytes that its entry covers, which equals {@code pageBits} for a PTE
+     */
+    static @Nullable Descriptor descriptor(long bits, int pageBits, int shift) {
+        long frame = field(bits, pageBits, ADDRESS_BITS - pageBits);
+        boolean lastLevel = shift == pageBits;
+        boolean block = (bits & PAGE_OR_TABLE) == 0;
+        boolean blockNotAllowed = lastLevel || shift > MAX_BLOCK_BITS;
+        if (!bit(bits, VALID_BIT) || (block && blockNotAllowed)) {
+            return null;
+        }
+        if (!lastLevel && !block) {
+            return Descriptor.ofTable(frame);
+        }
+        long memoryType = field(bits, /* lowest= */ 2, /* width= */ 3);
+        // With hardware dirty tracking, a clean writable page is read-only with DBM set. The first write clears the
+        // read-only bit.
+        boolean dirty = !bit(bits, READ_ONLY_BIT);
+        boolean tagged = memoryType == TAGGED_MEMORY_TYPE;
+        boolean executable = !bit(bits, UXN_BIT);
+        boolean writable = dirty || bit(bits, DBM_BIT);
+        // Pack the remaining attributes into one int. ATTRIBUTES leaves bit 0 free, so the PXN bit is moved there.
+        int attributes = (int) ((bits & ATTRIBUTES) | field(bits, PXN_BIT, 1));
+        return new Descriptor(
+                frame,
+                /* table= */ false,
+                bit(bits, CONTIGUOUS_BIT),
+                tagged,
+                bit(bits, USER_BIT),
+                executable,
+                writable,
+                dirty,
+                bit(bits, SOFTWARE_DIRTY_BIT),
+                bit(bits, ACCESSED_BIT),
+                bit(bits, SPECIAL_BIT),
+                attributes);
+    }
+
+    /**
+     * Decodes a TLBI instruction. Its field CRm says which CPUs it reaches, and whether it takes one address or a
+     * range. Its field op2 says what it invalidates. "Last level" means that cached upper table entries stay.
+     *
+     * <pre>
+     * CPUs             CRm with one address  CRm with a range
+     * outer shareable  1                     5
+     * inner shareable  3                     2
+     * local            7                     6
+     *
+     * op2  name     ASIDs  addresses  levels
+     * 0    VMALLE1  all    all        all
+     * 1    VAE1     one    given      all
+     * 2    ASIDE1   one    all        all
+     * 3    VAAE1    all    given      all
+     * 5    VALE1    one    given      last
+     * 7    VAALE1   all    given      last
+     * </pre>
+     *
+     * <p>Outer and inner (shareable) instructions are broadcast to the other CPUs.
+     */
+    static Invalidated tlbi(int instruction, long operand, int pageBits, int cpu) {
+        long crm = field(instruction, /* lowest= */ 8, /* width= */ 4);
+        long op2 = field(instruction, /* lowest= */ 5, /* width= */ 3);
+        boolean range = crm == CRM_INNER_SHAREABLE_RANGE || crm == CRM_OUTER_SHAREABLE_RANGE || crm == CRM_LOCAL_RANGE;
+        boolean local = crm >= CRM_LOCAL_RANGE; // the last row of the first table
+        boolean everyAsid = op2 == OP2_VMALLE1 || op2 == OP2_VAAE1 || op2 == OP2_VAALE1;
+        boolean everyAddress = op2 % 2 == 0; // VMALLE1, ASIDE1
+        boolean lastLevelOnly = op2 >= 4; // VALE1, VAALE1
+        int asid = everyAsid ? Invalidated.ANY : (int) (operand >>> ADDRESS_BITS);
+        if (everyAddress) {
+            return new Invalidated(
+                    asid,
+                    /* first= */ 0,
+                    /* end= */ Long.MAX_VALUE,
+                    /* hint= */ Invalidated.ANY,
+                    /* lastLevel= */ false,
+                    local,
+                    cpu);
+        }
+        TlbiOperand pages = range ? TlbiOperand.ofRange(operand, pageBits) : TlbiOperand.ofAddress(operand, pageBits);
+        return new Invalidated(
+                asid, pages.first(), pages.end(), pages.hintedPages(pageBits), lastLevelOnly, local, cpu);
+    }
+
+    /**
+     * The pages that a TLBI names, from {@code first} up to but not including {@code end}. A CPU may ignore an
+     * instruction that names another page size (translation granule) than it uses, so {@code end} is then 0, which
+     * makes the range empty.
+     *
+     * @param level the instruction's hint of the page table level at which the address is mapped, where 3 is a PTE and
+     *     2 is a PMD; 0 for no hint
+     */
+    private record TlbiOperand(long first, long end, long level) {
+        private static final int LAST_LEVEL = 3;
+        /** The log2 of the 8 bytes of a descriptor. */
+        private static final int DESCRIPTOR_SHIFT = 3;
+
+        private static final int SHIFT_4K = 12;
+
+        static TlbiOperand ofRange(long operand, int pageBits) {
+            long first = field(operand, /* lowest= */ 0, /* width= */ 37);
+            long level = field(operand, /* lowest= */ 37, /* width= */ 2);
+            long num = field(operand, /* lowest= */ 39, /* width= */ 5);
+            long scale = field(operand, /* lowest= */ 44, /* width= */ 2);
+            long granule = field(operand, /* lowest= */ 46, /* width= */ 2);
+            // The architecture's formula for the length of a range: (NUM + 1) * 2^(5 * SCALE + 1).
+            long pages = (num + 1) << (5 * scale + 1);
+            return new TlbiOperand(first, pageBitsOf(granule) == pageBits ? first + pages : 0, level);
+        }
+
+        static TlbiOperand ofAddress(long operand, int pageBits) {
+            // The operand gives the address in units of 4K, whatever the page size.
+            long page = field(operand, /* lowest= */ 0, /* width= */ 44) >> (pageBits - SHIFT_4K);
+            long level = field(operand, /* lowest= */ 44, /* width= */ 2);
+            long granule = field(operand, /* lowest= */ 46, /* width= */ 2);
+            if (granule == 0) {
+                // The instruction has no hint of page size or level.
+                return new TlbiOperand(page, page + 1, /* level= */ 0);
+            }
+            return new TlbiOperand(page, pageBitsOf(granule) == pageBits ? page + 1 : 0, level);
+        }
+
+        /** Decodes a granule, which is 1, 2 or 3 for 4K, 16K or 64K. */
+        private static long pageBitsOf(long granule) {
+            return SHIFT_4K + 2 * (granule - 1);
+        }
+
+        /** Returns how many pages an entry of the hinted level maps, or {@link Invalidated#ANY} without a hint. */
+        long hintedPages(int pageBits) {
+            // A table fills one page, and so has 2^bitsPerLevel entries.
+            int bitsPerLevel = pageBits - DESCRIPTOR_SHIFT;
+            return level == 0 ? Invalidated.ANY : 1L << ((LAST_LEVEL - level) * bitsPerLevel);
+        }
+    }
+
+    /** Decodes a DSB. The plugin reports no barrier that orders only loads. */
+    static Barrier dsb(int instruction, int cpu) {
+        // Only a full barrier, which orders loads as well as stores, waits for earlier TLBIs.
+        boolean ordersLoads = bit(instruction, 8);
+        // Bits 10 and 11 give the barrier's domain. The value 1 means non-shareable: this CPU only.
+        boolean nonShareable = field(instruction, 10, 2) == 1;
+        return new Barrier(/* full= */ ordersLoads, /* local= */ nonShareable, cpu);
+    }
+
+    /** Extracts {@code width} bits, starting at bit {@code lowest}. */
+    private static long field(long bits, int lowest, int width) {
+        return (bits >>> lowest) & ((1L << width) - 1);
+    }
+
+    private static boolean bit(long bits, int position) {
+        return field(bits, position, 1) != 0;
+    }
+}

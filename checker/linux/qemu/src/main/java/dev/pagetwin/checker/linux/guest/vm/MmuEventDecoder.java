@@ -1,0 +1,115 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import dev.pagetwin.checker.linux.guest.vm.Protocol.Event;
+import dev.pagetwin.spec.monitor.ContpteRule;
+import dev.pagetwin.spec.monitor.MmuEvent;
+import java.nio.ByteBuffer;
+import java.util.stream.IntStream;
+
+/**
+ * Decodes a {@code struct event} of the QEMU plugin into the specification's {@link MmuEvent}, for {@link MmuTrace}. A
+ * message holds an array of these structs, so the methods take the message and the byte offset {@code at} of one event.
+ *
+ * <p>Three fields of the struct are named after their use in a store to a page table. Other types of event reuse them:
+ *
+ * <pre>
+ * type         was              now                             atomic
+ * STORE        the old entry    the new entry                   the store has also read the old entry
+ * PLACEHOLDER                   the new, invalid entry
+ * TLBI, DSB    the instruction  its operand
+ * REVOKE                        the length in bytes             reads are revoked too
+ * RETURN                        0 if the system call succeeded
+ * RECYCLE                       log2 of the number of frames
+ * TAG_FILL                                                      a whole page's tags are initialised or restored
+ * </pre>
+ */
+final class MmuEventDecoder {
+    // The byte offsets of the fields of struct event. Its type is at offset 0.
+    private static final int SHIFT_OFFSET = 1;
+    private static final int CPU_OFFSET = 2;
+    private static final int CPUS_OFFSET = 3;
+    private static final int ATOMIC_OFFSET = 4;
+    private static final int BBM_LEVEL_OFFSET = 5;
+    private static final int PAGE_BITS_OFFSET = 6;
+    private static final int ASID_OFFSET = 8;
+    private static final int THREAD_OFFSET = 16;
+    private static final int ADDRESS_OFFSET = 24;
+    private static final int WAS_OFFSET = 32;
+    private static final int NOW_OFFSET = 40;
+    private static final int STACK_OFFSET = 48;
+
+    /** The size of {@code struct event} in bytes. */
+    static final int EVENT_BYTES = STACK_OFFSET + Protocol.EVENT_FRAMES * Long.BYTES;
+
+    private static final Event[] TYPES = Event.values();
+
+    private MmuEventDecoder() {}
+
+    static MmuEvent decode(ByteBuffer bytes, int at) {
+        int pageBits = bytes.get(at + PAGE_BITS_OFFSET);
+        int cpu = bytes.get(at + CPU_OFFSET);
+        int asid = (int) bytes.getLong(at + ASID_OFFSET);
+        long thread = bytes.getLong(at + THREAD_OFFSET);
+        // The number of a virtual page, or of a frame for the events that concern frames.
+        long page = bytes.getLong(at + ADDRESS_OFFSET) >>> pageBits;
+        long was = bytes.getLong(at + WAS_OFFSET);
+        long now = bytes.getLong(at + NOW_OFFSET);
+        boolean atomic = bytes.get(at + ATOMIC_OFFSET) != 0;
+        int shift = bytes.get(at + SHIFT_OFFSET);
+        return switch (TYPES[bytes.get(at)]) {
+            case STORE ->
+                new MmuEvent.Stored(
+                        entry(asid, page, pageBits, shift),
+                        Arm64Decoder.descriptor(was, pageBits, shift),
+                        Arm64Decoder.descriptor(now, pageBits, shift),
+                        atomic,
+                        // One bit for each CPU that has run this address space.
+                        bytes.get(at + CPUS_OFFSET),
+                        thread);
+            case PLACEHOLDER -> new MmuEvent.Placeholder(entry(asid, page, pageBits, shift), now != 0, thread);
+            case TLBI -> Arm64Decoder.tlbi((int) was, now, pageBits, cpu);
+            case DSB -> Arm64Decoder.dsb((int) was, cpu);
+            case REVOKE -> new MmuEvent.Revoking(asid, page, page + pagesRoundedUp(now, pageBits), atomic, thread);
+            case RETURN -> new MmuEvent.Returned(asid, thread, now == 0);
+            case ORDER -> new MmuEvent.Ordered();
+            case CLEAN_FOLIO -> new MmuEvent.CleanFolio(page, thread);
+            case UNLOCK -> new MmuEvent.Unlocked(thread);
+            case END -> new MmuEvent.Ended(asid);
+            case IDLE -> new MmuEvent.Idle();
+            case FILL -> new MmuEvent.Filled(page, thread);
+            case RECYCLE -> new MmuEvent.Recycled(page, 1L << now);
+            case TAG_FILL -> new MmuEvent.TagsFilled(page, atomic, thread);
+        };
+    }
+
+    /** Identifies a page table entry that covers {@code 1 << shift} bytes, with pages of {@code 1 << pageBits}. */
+    private static MmuEvent.Entry entry(int asid, long page, int pageBits, int shift) {
+        long pages = 1L << (shift - pageBits);
+        // The number of neighbouring entries that the contiguous bit joins at this level.
+        int entriesPerContiguousBlock = ContpteRule.blockSize(pageBits, shift);
+        return new MmuEvent.Entry(asid, page, pages, entriesPerContiguousBlock);
+    }
+
+    private static long pagesRoundedUp(long bytes, int pageBits) {
+        // A shift rounds down, so shifting the negated value rounds up.
+        return -(-bytes >> pageBits);
+    }
+
+    /** The kernel addresses on the event's stack, innermost first. */
+    static long[] kernelStack(ByteBuffer bytes, int at) {
+        return IntStream.range(0, Protocol.EVENT_FRAMES)
+                .mapToLong(i -> bytes.getLong(at + STACK_OFFSET + i * Long.BYTES))
+                .takeWhile(address -> address < 0) // kernel addresses have the top bit set
+                .toArray();
+    }
+
+    /** The kernel's page size in bytes. */
+    static int pageSize(ByteBuffer bytes, int at) {
+        return 1 << bytes.get(at + PAGE_BITS_OFFSET);
+    }
+
+    /** The CPU's level of FEAT_BBM, as the first event of a message reports it. */
+    static int bbmLevel(ByteBuffer bytes) {
+        return bytes.get(BBM_LEVEL_OFFSET);
+    }
+}

@@ -1,0 +1,185 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import dev.pagetwin.checker.linux.guest.vm.Trace.Completion;
+import dev.pagetwin.checker.linux.guest.vm.Trace.Cost;
+import dev.pagetwin.checker.linux.guest.vm.Trace.End;
+import dev.pagetwin.checker.linux.guest.vm.Trace.Point;
+import dev.pagetwin.checker.litmus.syscall.Observation;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+
+/**
+ * Decodes the messages of the QEMU plugin, and stores their contents for one {@link Trace}. The trace is the public,
+ * read-only view of these fields, and its accessors document them.
+ *
+ * <p>{@link Protocol.Message} describes each message, and {@link ProtocolHeader} declares the payloads as C structs.
+ */
+final class TraceContents {
+    /** Matches a character that is not printable ASCII. A broken kernel can send any bytes. */
+    private static final String UNPRINTABLE = "[^ -~]";
+
+    /** A character that is not printable ASCII, a newline or a tab. */
+    private static final String UNPRINTABLE_IN_LOG = "[^\n\t -~]";
+
+    // Reports about single calls, by the number of the call.
+    private final Map<Integer, List<Observation.Access>> accesses = new HashMap<>();
+    final Map<Integer, Completion> completions = new HashMap<>();
+    final Map<Integer, long[]> pageTables = new HashMap<>();
+    final Map<Integer, List<Point>> preemptionPoints = new HashMap<>();
+    final Map<Integer, Integer> firstInterrupts = new HashMap<>();
+    final Map<Integer, Footprint> footprints = new HashMap<>();
+    final Map<Integer, long[]> pageStates = new HashMap<>();
+    final Map<Integer, Cost> costs = new HashMap<>();
+    final Map<Integer, StringBuilder> texts = new TreeMap<>();
+    final SortedMap<Integer, GuestState> states = new TreeMap<>();
+
+    // Reports about the whole request.
+    final CoverageLog coverage = new CoverageLog();
+    final MmuTrace mmu = new MmuTrace();
+    final SortedMap<Integer, Long> errnoByRefusedSetting = new TreeMap<>();
+    final SortedMap<Long, Hooks.Logged> logBySequenceNumber = new TreeMap<>();
+    final List<Hooks.Entry> interruptedStacks = new ArrayList<>();
+    final Set<ExecutorError> errors = new LinkedHashSet<>();
+    long instructions;
+    int skippedStates;
+    boolean hasFastPaths;
+
+    // How the request has ended.
+    End end = End.DONE;
+    long[] stalledStack = {};
+    long waitStatus;
+
+    /** Copies the results of the calls before a pause. The fields that are not copied start afresh at each pause. */
+    void continueFrom(TraceContents beforePause) {
+        completions.putAll(beforePause.completions);
+        pageTables.putAll(beforePause.pageTables);
+        preemptionPoints.putAll(beforePause.preemptionPoints);
+        firstInterrupts.putAll(beforePause.firstInterrupts);
+        pageStates.putAll(beforePause.pageStates);
+        costs.putAll(beforePause.costs);
+        texts.putAll(beforePause.texts);
+        coverage.continueFrom(beforePause.coverage);
+        errnoByRefusedSetting.putAll(beforePause.errnoByRefusedSetting);
+        errors.addAll(beforePause.errors);
+        instructions = beforePause.instructions;
+    }
+
+    /** Decodes one message of the plugin, and stores its contents. */
+    void add(Protocol.Message type, int call, ByteBuffer payload) {
+        switch (type) {
+            case ACCESS -> addAccess(call, payload);
+            case RESULT -> addCompletion(call, payload);
+            case PAGE_TABLES -> pageTables.put(call, longs(payload));
+            case POINT -> addPreemptionPoint(call, payload);
+            case INTERRUPT -> firstInterrupts.put(call, (int) payload.getLong());
+            case FOOTPRINT -> footprints.put(call, Footprint.decode(payload));
+            // In this message, the place of the call's number holds the index of the setting.
+            case REFUSED_SETTING -> errnoByRefusedSetting.put(call, payload.getLong());
+            case ERROR -> addError(payload);
+            case WORK -> instructions += payload.getLong();
+            case PAGE_STATES -> pageStates.merge(call, longs(payload), TraceContents::concat);
+            case COST ->
+                costs.put(call, new Cost(payload.getLong(), payload.getLong(), payload.getLong(), payload.getLong()));
+            case TEXT ->
+                texts.computeIfAbsent(call, unused -> new StringBuilder())
+                        .append(new String(payload.array(), StandardCharsets.ISO_8859_1));
+            case COVERAGE -> coverage.add(call, longs(payload));
+            case EVENTS -> mmu.add(call, payload);
+            case STATE -> {
+                // An empty payload means that the kernel was busy, so the plugin has not read its state.
+                if (payload.hasRemaining()) {
+                    states.put(call, GuestState.decode(payload));
+                } else {
+                    skippedStates++;
+                }
+            }
+            case LOG -> addLogRecord(call, payload);
+            case ENTRY -> addInterruptedStack(call, payload);
+            case FAST_PATHS -> hasFastPaths = true;
+            // The plugin sends STEP only if the program pauses there, and RESET when a panic resets the machine.
+            case STEP -> end = End.PAUSED;
+            case RESET -> end = End.PANICKED;
+            case DIED -> {
+                waitStatus = payload.getLong();
+                end = End.DIED;
+            }
+            case STALL -> {
+                stalledStack = longs(payload);
+                end = End.STALLED;
+            }
+            // These messages never reach a trace: Guest handles some itself, and the others go only from the executor
+            // to the plugin.
+            case READY, FETCH_SETTING, FETCH, BEGIN, LACKING, STOPPED ->
+                throw new IllegalArgumentException(type.name());
+        }
+    }
+
+    /**
+     * Decodes what a call has read from one page: a byte for the kind of fault, and then the data and tags. The access
+     * is kept until the call returns, and then becomes part of its {@link Completion}.
+     */
+    private void addAccess(int call, ByteBuffer payload) {
+        Observation.Fault fault = Observation.Fault.values()[payload.get()];
+        Content content = Content.of(payload.array(), payload.position());
+        accesses.computeIfAbsent(call, unused -> new ArrayList<>()).add(new Observation.Access(fault, content));
+    }
+
+    /** Decodes a {@code struct result}. */
+    private void addCompletion(int call, ByteBuffer payload) {
+        Observation seen = new Observation(payload.getLong(), accesses.getOrDefault(call, List.of()));
+        long startTime = payload.getLong();
+        long endTime = payload.getLong();
+        boolean injected = payload.getShort() != 0;
+        // The executor sends the errno as a positive number.
+        int hiddenError = -payload.getShort();
+        Set<Detour> detours = Detour.inMask(payload.getInt());
+        completions.put(call, new Completion(seen, startTime, endTime, injected, detours, hiddenError));
+    }
+
+    /** Decodes a {@code struct point}. */
+    private void addPreemptionPoint(int call, ByteBuffer payload) {
+        List<Point> points = preemptionPoints.computeIfAbsent(call, unused -> new ArrayList<>());
+        int delay = payload.getInt();
+        int instruction = payload.getInt();
+        int context = payload.getInt();
+        points.add(new Point(delay, instruction, context));
+    }
+
+    private void addError(ByteBuffer payload) {
+        long result = payload.getLong();
+        String request = StandardCharsets.ISO_8859_1.decode(payload).toString();
+        errors.add(new ExecutorError(request.replaceAll(UNPRINTABLE, "?"), result));
+    }
+
+    private void addLogRecord(int call, ByteBuffer payload) {
+        long sequence = payload.getLong();
+        String text = StandardCharsets.ISO_8859_1.decode(payload).toString();
+        logBySequenceNumber.put(sequence, new Hooks.Logged(call, text.replaceAll(UNPRINTABLE_IN_LOG, "?")));
+    }
+
+    private void addInterruptedStack(int call, ByteBuffer payload) {
+        int[] frames =
+                LongStream.of(longs(payload)).mapToInt(Trace::instruction).toArray();
+        interruptedStacks.add(new Hooks.Entry(call, frames));
+    }
+
+    private static long[] concat(long[] first, long[] second) {
+        return LongStream.concat(LongStream.of(first), LongStream.of(second)).toArray();
+    }
+
+    private static long[] longs(ByteBuffer payload) {
+        long[] longs = new long[payload.remaining() / Long.BYTES];
+        payload.asLongBuffer().get(longs);
+        return longs;
+    }
+}
