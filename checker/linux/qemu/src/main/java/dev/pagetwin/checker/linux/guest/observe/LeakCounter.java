@@ -93,7 +93,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
                 .orElse(true);
     }
 
-    /** The subject of a failure, such as {@code swap slots} or {@code decrements of swap slots}. */
+    /** The name under which a drift is reported, such as {@code swap slots} or {@code decrements of swap slots}. */
     public String name() {
         return direction == Direction.UP ? quantity : CounterSums.nameOfFall(quantity);
     }

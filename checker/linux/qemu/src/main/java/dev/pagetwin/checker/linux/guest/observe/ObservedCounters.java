@@ -27,7 +27,7 @@ public final class ObservedCounters {
                     Smaps.totals(range, body).forEach((key, total) -> counters.put(file + "." + key, total));
                 default ->
                     body.forEach(line ->
-                            counters.put(file + "." + Behaviour.key(line), CounterFiles.number(Behaviour.rest(line))));
+                            counters.put(file + "." + ProcLine.key(line), CounterFiles.number(ProcLine.value(line))));
             }
         }
         return counters;

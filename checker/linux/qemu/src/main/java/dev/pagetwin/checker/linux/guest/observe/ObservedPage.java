@@ -48,7 +48,8 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
     /** The pages that a call, counted from 1, has reported. Each occurs once. */
     public static List<ObservedPage> of(Program program, Trace trace, int number) {
         long[] descriptors = trace.pageTables(number);
-        if (descriptors == null || trace.pageStates(number) == null) {
+        long[] words = trace.pageStates(number);
+        if (descriptors == null || words == null) {
             return List.of();
         }
         List<PageState> states = PageState.of(program, trace, number);
@@ -58,14 +59,10 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
             PageState state = states.get(i);
             // A hugetlb page covers 2^order base pages, and the trace has one descriptor for each base page.
             int firstBasePage = state.page() << program.setup().get(Arg.HUGETLB);
+            RawPageState raw = RawPageState.nth(words, i);
             pages.putIfAbsent(
                     state.page(),
-                    new ObservedPage(
-                            soFar,
-                            state,
-                            descriptors[firstBasePage],
-                            PageState.frameOrSwapEntry(trace, number, i),
-                            PageState.folioOrder(trace, number, i)));
+                    new ObservedPage(soFar, state, descriptors[firstBasePage], raw.frameOrSwapEntry(), raw.order()));
         }
         return List.copyOf(pages.values());
     }

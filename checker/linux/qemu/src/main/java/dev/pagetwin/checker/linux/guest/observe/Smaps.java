@@ -85,7 +85,7 @@ final class Smaps {
             if (startsVma(line)) {
                 inRange = testRange.describe(line) != null;
             } else if (line.endsWith(" kB")) {
-                totals.merge(Behaviour.key(line), inRange ? CounterFiles.number(Behaviour.rest(line)) : 0, Long::sum);
+                totals.merge(ProcLine.key(line), inRange ? CounterFiles.number(ProcLine.value(line)) : 0, Long::sum);
             }
         }
         return totals;
@@ -102,8 +102,8 @@ final class Smaps {
                     fields.computeIfAbsent("maps", field -> new ArrayList<>()).add(vma);
                 }
             } else if (vma != null) {
-                fields.computeIfAbsent(observableName(Behaviour.key(line)), field -> new ArrayList<>())
-                        .add(Behaviour.rest(line));
+                fields.computeIfAbsent(observableName(ProcLine.key(line)), field -> new ArrayList<>())
+                        .add(ProcLine.value(line));
             }
         }
         return fields;

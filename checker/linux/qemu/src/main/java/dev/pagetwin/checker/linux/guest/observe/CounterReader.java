@@ -1,0 +1,102 @@
+package dev.pagetwin.checker.linux.guest.observe;
+
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Term;
+import dev.pagetwin.checker.linux.guest.vm.BootParameters;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/** Reads the value of each counter of a {@link CounterCatalog} from a guest's files, for {@link Usage}. */
+final class CounterReader {
+    /** Matches the slab caches that are left out, because a correct kernel does not free their objects at once. */
+    private static final Pattern UNCOUNTED_SLABS =
+            Pattern.compile(String.join("|", BootParameters.UNCOUNTED_SLABS).replace("*", ".*"));
+
+    private CounterReader() {}
+
+    /** Returns the value of each counter that a kernel has. The counters that identify a leak best come first. */
+    static Map<LeakCounter, Long> read(CounterCatalog catalog, CounterFiles files) {
+        // Slab counts are exact only with slab debugging. If the file with that setting is missing, slab debugging is
+        // assumed to be on.
+        boolean countsSlabs = files.entries(LeakCounter.SLAB_DEBUGGING).getOrDefault("", 1L) != 0;
+        Map<LeakCounter, Long> slabs = countsSlabs ? readSlabs(files) : Map.of();
+        Map<LeakCounter, Long> values = new LinkedHashMap<>();
+        for (LeakCounter counter : catalog.sums()) {
+            // Some of the sums are slab counters. Such a sum takes its value from slabinfo, and is added here so that
+            // it comes early in the map.
+            Long objects = slabs.get(counter);
+            if (objects != null) {
+                values.put(counter, objects);
+            } else if (!counter.slab() && canAddUp(counter, files, countsSlabs)) {
+                values.put(counter, sum(counter, files));
+            }
+        }
+        values.putAll(slabs);
+        for (CounterCatalog.StatisticsFile file : CounterCatalog.STATISTICS_FILES) {
+            withoutDelimiters(files.entries(file.path()))
+                    .forEach((name, value) -> values.put(file.counter(name), value));
+        }
+        for (LeakCounter counter : catalog.sysfsCounters()) {
+            values.put(counter, sum(counter, files));
+        }
+        return values;
+    }
+
+    private static Map<LeakCounter, Long> readSlabs(CounterFiles files) {
+        Map<LeakCounter, Long> slabs = new LinkedHashMap<>();
+        withoutDelimiters(files.entries(CounterFiles.SLABINFO)).forEach((cache, objects) -> {
+            if (!UNCOUNTED_SLABS.matcher(cache).matches()) {
+                slabs.put(CounterCatalog.slab(cache), objects);
+            }
+        });
+        return slabs;
+    }
+
+    /**
+     * Removes the colon or space from the end of each key, and drops the entries whose name does not match
+     * {@link CounterCatalog#SAFE_NAME}.
+     */
+    private static Map<String, Long> withoutDelimiters(Map<String, Long> entries) {
+        Map<String, Long> values = new LinkedHashMap<>();
+        entries.forEach((key, value) -> {
+            String name = key.substring(0, Math.max(0, key.length() - 1));
+            if (CounterCatalog.SAFE_NAME.matcher(name).matches()) {
+                values.put(name, value);
+            }
+        });
+        return values;
+    }
+
+    /**
+     * Whether this kernel has what a sum needs. A missing term normally counts as 0. But a sum with a subtracted term
+     * needs all its terms: if a patch renamed the counter of one term, the difference would drift for ever and look
+     * like a leak.
+     */
+    private static boolean canAddUp(LeakCounter counter, CounterFiles files, boolean countsSlabs) {
+        // UNACCOUNTED is the allocated memory that no counter of the kernel explains, so all other uses must be known.
+        // Without exact slab counts, the kernel may have KASAN, which allocates pages of its own. Without the file
+        // BRD_PAGES, the pages of the RAM disk are unknown.
+        if (counter.quantity().equals(CounterSums.UNACCOUNTED)
+                && (!countsSlabs || files.entries(CounterSums.BRD_PAGES).isEmpty())) {
+            return false;
+        }
+        boolean isDifference = counter.terms().stream().anyMatch(term -> term.factor() < 0);
+        return !isDifference || counter.terms().stream().noneMatch(term -> isMissing(term, files));
+    }
+
+    /** Whether the file of a term exists, but lacks a key that every kernel should have. */
+    private static boolean isMissing(Term term, CounterFiles files) {
+        Map<String, Long> entries = files.entries(term.path());
+        return !entries.isEmpty()
+                && !entries.containsKey(term.key())
+                && !CounterSums.OPTIONAL_KEYS.contains(term.key());
+    }
+
+    private static long sum(LeakCounter counter, CounterFiles files) {
+        long sum = 0;
+        for (Term term : counter.terms()) {
+            sum += term.factor() * files.value(term);
+        }
+        return sum;
+    }
+}

@@ -1,0 +1,20 @@
+package dev.pagetwin.checker.linux.guest.observe;
+
+/** Splits a line of a /proc file, such as {@code VmLck: 4 kB} or {@code pswpin 12}, into its key and its value. */
+final class ProcLine {
+    private ProcLine() {}
+
+    /** Returns a line of a /proc file up to its first colon or space. */
+    static String key(String line) {
+        int end = 0;
+        while (end < line.length() && line.charAt(end) != ':' && line.charAt(end) != ' ') {
+            end++;
+        }
+        return line.substring(0, end);
+    }
+
+    /** Returns what follows the {@link #key} of a line. */
+    static String value(String line) {
+        return line.substring(Math.min(line.length(), key(line).length() + 1)).strip();
+    }
+}
