@@ -17,45 +17,34 @@ import java.util.Set;
  * <ul>
  *   <li>The opening brace of a block of code ends the pending tokens. Outside a function, they are a signature.
  *   <li>Inside a function, a semicolon ends a statement, and a colon ends a label. A closing parenthesis ends the head
- *       of a branch or loop.
+ *       of a branch or loop, such as {@code if (x)}.
  *   <li>Outside a function, a semicolon ends a declaration or a definition.
  * </ul>
  *
  * <p>Nothing ends while a bracket is open, so an initialiser or a struct's body stays in one unit.
- *
- * <p>A <em>unit</em> is a small piece of code, such as a statement, a label, a brace or a definition. The <em>head</em>
- * of a branch or loop is the part before its body, such as {@code if (x)}; its kind is {@code CONTROL}. The
- * <em>words</em> of a unit are the texts of its tokens.
  */
 final class UnitParser {
     private static final Set<String> CONTROL_KEYWORDS = Set.of("if", "for", "while", "switch");
-    private static final Set<String> ANNOTATIONS = Set.of("__attribute__", "__printf", "__aligned", "__section");
-
-    /** The attributes that may follow a variable's name. */
-    private static final String VARIABLE_ATTRIBUTES =
-            "__+(read_mostly|ro_after_init|.*init(data|const)|.*aligned.*|.*used|packed)";
 
     private final List<Unit> units = new ArrayList<>();
 
     /** The tokens of the unit that has not ended yet. */
     private final List<Token> pending = new ArrayList<>();
 
-    /** The depth of each open block. */
+    /** The value of {@link #depth} inside each open pair of braces, innermost first. */
     private final Deque<Integer> openBlocks = new ArrayDeque<>();
     /** The nesting of blocks and control statements; 0 outside a function. */
     private int depth;
 
-    /** The open brackets among the pending tokens. */
+    /** The number of unclosed brackets among the pending tokens. */
     private int openBrackets;
-
-    /** The assembler macro that is being defined, or empty. */
-    private String macro = "";
 
     private UnitParser() {}
 
     /** Groups the tokens of a file into units. {@code assembly} says whether the file is assembly, and not C. */
     static List<Unit> parse(List<Token> tokens, boolean assembly) {
         UnitParser parser = new UnitParser();
+        LineParser lineParser = new LineParser();
         List<Token> line = new ArrayList<>();
         for (int i = 0; i < tokens.size(); i++) {
             Token token = tokens.get(i);
@@ -67,49 +56,12 @@ final class UnitParser {
             // A token of a directive or of assembly. Collect the line up to its end-of-line marker.
             line.add(token);
             if (token.text().equals(Token.END)) {
-                parser.units.add(token.directive() ? directive(line) : parser.assemblyLine(line));
+                parser.units.add(token.directive() ? LineParser.directive(line) : lineParser.assemblyLine(line));
                 line.clear();
             }
         }
         parser.endUnit(Kind.STATEMENT, "");
         return parser.units;
-    }
-
-    /** Classifies a preprocessor line, whose first token is {@code #}. */
-    private static Unit directive(List<Token> line) {
-        String word = line.get(1).text();
-        if (word.equals("define")) {
-            return Unit.of(Kind.DEFINITION, line.get(2).text(), /* depth= */ 0, line);
-        }
-        // Matches if, ifdef, ifndef, elif, else and endif.
-        boolean isConditional = word.matches("if.*|el.*|endif");
-        return Unit.of(isConditional ? Kind.CONDITIONAL : Kind.DECLARATION, /* name= */ "", /* depth= */ 0, line);
-    }
-
-    /** Classifies a line of assembly. Each line of an assembler macro counts as a definition of that macro. */
-    private Unit assemblyLine(List<Token> line) {
-        // The dot of an assembler directive is a token of its own.
-        String start = line.get(0).text() + line.get(1).text();
-        if (start.equals(".macro")) {
-            macro = line.get(2).text();
-        }
-        boolean definesConstant = start.matches("\\.(equ|set)") && macro.isEmpty();
-        // The constant or macro that this line defines; empty if it defines nothing.
-        String name = definesConstant ? line.get(2).text() : macro;
-        if (start.equals(".endm")) {
-            macro = "";
-        }
-        if (!name.isEmpty()) {
-            return Unit.of(Kind.DEFINITION, name, /* depth= */ 0, line);
-        }
-        // The last token is the end-of-line marker, so a label's colon is the token before it.
-        if (line.get(line.size() - 2).text().equals(":")) {
-            return Unit.of(Kind.LABEL, /* name= */ "", /* depth= */ 1, line);
-        }
-        // Assembler directives and the SYM_ and EXPORT_ macros are declarations. There are two exceptions: .inst is an
-        // instruction, and .L starts a local label.
-        boolean declares = start.matches("(\\.(?!inst|L)|SYM_|EXPORT_).*");
-        return Unit.of(declares ? Kind.DECLARATION : Kind.STATEMENT, /* name= */ "", /* depth= */ 1, line);
     }
 
     /** Takes one token of C. {@code next} is the text of the token after it. */
@@ -119,16 +71,30 @@ final class UnitParser {
         // first column always closes a block.
         if (text.equals("}") && depth > 0 && (openBrackets == 0 || token.firstColumn())) {
             closeBlock(token);
-        } else if (text.equals("{") && openBrackets == 0 && opensBlock()) {
-            // Outside a function, the pending tokens are the signature of the function that begins here.
-            endUnit(depth == 0 ? Kind.SIGNATURE : Kind.STATEMENT, depth == 0 ? functionName() : "");
+        } else if (text.equals("{") && openBrackets == 0 && braceOpensCode()) {
+            openBlock(token);
+        } else {
+            addPending(token, next);
+        }
+    }
+
+    private void openBlock(Token brace) {
+        if (depth == 0) {
+            endUnit(Kind.SIGNATURE, DeclarationWords.functionName(pendingWords()));
+        } else {
+            endUnit(Kind.STATEMENT, "");
+        }
             // The head of a branch or loop has raised the depth already.
             boolean followsControlHead =
                     !units.isEmpty() && units.get(units.size() - 1).is(Kind.CONTROL);
             depth += followsControlHead ? 0 : 1;
             openBlocks.push(depth);
-            units.add(Unit.of(Kind.OPEN, "", depth, List.of(token)));
-        } else {
+        units.add(Unit.of(Kind.OPEN, "", depth, List.of(brace)));
+    }
+
+    /** Adds a token to the pending unit, and ends that unit if the token completes it. */
+    private void addPending(Token token, String next) {
+        String text = token.text();
             pending.add(token);
             if ("([{".contains(text)) {
                 openBrackets++;
@@ -140,7 +106,6 @@ final class UnitParser {
             } else if (openBrackets == 0 && endsTopLevelUnit(text, next)) {
                 endOutsideFunction();
             }
-        }
     }
 
     /**
@@ -166,7 +131,7 @@ final class UnitParser {
     }
 
     /** Whether a brace after the pending tokens starts code, and not an initialiser or a type. */
-    private boolean opensBlock() {
+    private boolean braceOpensCode() {
         List<String> words = pendingWords();
         if (words.isEmpty()) {
             return true;
@@ -216,35 +181,11 @@ final class UnitParser {
         } else if (words.stream().limit(2).anyMatch(word -> word.startsWith("DEFINE_")) && words.contains("(")) {
             // The macro, which may follow "static", defines the name that is its first argument.
             endUnit(Kind.DEFINITION, words.get(words.indexOf("(") + 1));
-        } else if (brace < 0 && onlyDeclares(words)) {
+        } else if (brace < 0 && DeclarationWords.onlyDeclares(words)) {
             endUnit(Kind.DECLARATION, "");
         } else {
-            endUnit(Kind.DEFINITION, definedName(words));
+            endUnit(Kind.DEFINITION, DeclarationWords.definedName(words));
         }
-    }
-
-    /** Whether the words are a prototype, an extern variable, or a forward declaration such as "struct page;". */
-    private static boolean onlyDeclares(List<String> words) {
-        boolean isForwardDeclaration = words.size() == 3 && words.contains("struct");
-        return !words.contains("=") && (words.contains("(") || words.contains("extern") || isForwardDeclaration);
-    }
-
-    /**
-     * The name that a definition defines. For a typedef, that is its last name. Otherwise it is the last name before an
-     * initialiser, an array size, a body or a closing parenthesis. Attributes do not count as names.
-     */
-    private static String definedName(List<String> words) {
-        boolean isTypedef = words.contains("typedef");
-        String name = "";
-        for (String word : words) {
-            if (!isTypedef && "=[{)".contains(word)) {
-                break;
-            }
-            if (Token.isName(word) && !word.matches(VARIABLE_ATTRIBUTES)) {
-                name = word;
-            }
-        }
-        return name;
     }
 
     /** Adds a definition for each enumerator of the pending enum, whose opening brace is at this index. */
@@ -260,22 +201,6 @@ final class UnitParser {
             }
         }
         pending.clear();
-    }
-
-    /**
-     * Finds the function's name in the pending signature: the first name that is followed by a parenthesis. Annotations
-     * such as {@code __printf(1, 2)}, and names inside them, are skipped.
-     */
-    private String functionName() {
-        List<String> words = pendingWords();
-        for (int i = 0; i + 1 < words.size(); i++) {
-            boolean nested = i > 0 && words.get(i - 1).equals("(");
-            String word = words.get(i);
-            if (words.get(i + 1).equals("(") && Token.isName(word) && !nested && !ANNOTATIONS.contains(word)) {
-                return word;
-            }
-        }
-        return "";
     }
 
     private List<String> pendingWords() {
