@@ -2,11 +2,6 @@ package dev.pagetwin.checker.linux.guest.setup;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,25 +10,11 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import java.util.zip.GZIPInputStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Locates and validates a user's kernel before boot: a build tree, an {@code Image} or Debian packages. */
 public record BuiltKernel(KernelCache cache) {
-    /** The magic number {@code ARM\x64} in the header of an uncompressed image. */
-    private static final int MAGIC = 0x644d5241;
-
-    // The constants named *_AT are byte offsets: in the image, in its PE/COFF header, or in a section header.
-    private static final int MAGIC_AT = 56;
-    private static final int GZIP_MAGIC = 0x8b1f;
-    private static final int ELF_MAGIC = 0x464c457f;
-    private static final int PE_AT = 60;
-    private static final int PE_SECTION_COUNT_AT = 6;
-    private static final int PE_OPTIONAL_SIZE_AT = 20;
-    private static final int PE_HEADER_BYTES = 24;
-    private static final int SECTION_SIZE_AT = 16;
-    private static final int SECTION_OFFSET_AT = 20;
-    private static final int SECTION_BYTES = 40;
+    /** Matches the kernel's banner, such as {@code Linux version 6.12.43 (}. Group 1 is the release. */
     private static final Pattern BANNER = Pattern.compile("Linux version (\\S+) \\(");
     /** Where a build tree has its image. */
     public static final String BUILT = "arch/arm64/boot/Image";
@@ -92,7 +73,7 @@ public record BuiltKernel(KernelCache cache) {
 
     /** Checks an image and its config, and copies the needed modules into the cache. */
     private KernelImage validate(Path file, @Nullable Path modules, @Nullable Path config) {
-        byte[] bytes = read(file);
+        byte[] bytes = ImageFile.read(file);
         Matcher banner = BANNER.matcher(new String(bytes, StandardCharsets.ISO_8859_1));
         if (!banner.find()) {
             throw new SetupException(file + ": has no 'Linux version' with a number in it");
@@ -112,56 +93,5 @@ public record BuiltKernel(KernelCache cache) {
             }
         }
         return new KernelImage(release, release, file, copiedModules);
-    }
-
-    /** Reads and decompresses an image, and checks that it is complete and for arm64. */
-    static byte[] read(Path file) {
-        try {
-            byte[] bytes = Files.readAllBytes(file);
-            if (readUnsigned(bytes, 0, Short.BYTES) == GZIP_MAGIC) {
-                try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
-                    bytes = in.readAllBytes();
-                }
-            }
-            if (readUnsigned(bytes, MAGIC_AT, Integer.BYTES) != MAGIC) {
-                String hint = readUnsigned(bytes, 0, Integer.BYTES) == ELF_MAGIC
-                        ? "; use " + BUILT + " instead of vmlinux"
-                        : "";
-                throw new SetupException(file + ": is no kernel image for arm64, uncompressed or gzip" + hint);
-            }
-            long expected = declaredLength(bytes);
-            if (bytes.length < expected) {
-                throw new SetupException(file + ": found " + bytes.length + " bytes, expected " + expected);
-            }
-            return bytes;
-        } catch (IOException e) {
-            throw new SetupException(file + ": cannot be read, " + e.getMessage(), e);
-        }
-    }
-
-    /** The image size in bytes according to its PE/COFF headers; 0 if it has none. */
-    private static long declaredLength(byte[] image) {
-        int header = (int) readUnsigned(image, PE_AT, Integer.BYTES);
-        int sections = (int) readUnsigned(image, header + PE_SECTION_COUNT_AT, Short.BYTES);
-        int sectionTable =
-                header + PE_HEADER_BYTES + (int) readUnsigned(image, header + PE_OPTIONAL_SIZE_AT, Short.BYTES);
-        long end = 0;
-        boolean hasPeHeader = header > 0;
-        int endOfTable = sectionTable + sections * SECTION_BYTES;
-        for (int at = sectionTable; hasPeHeader && at < endOfTable; at += SECTION_BYTES) {
-            long size = readUnsigned(image, at + SECTION_SIZE_AT, Integer.BYTES);
-            long offset = readUnsigned(image, at + SECTION_OFFSET_AT, Integer.BYTES);
-            end = Math.max(end, offset + size);
-        }
-        return end;
-    }
-
-    /** Reads a little-endian integer of 2 or 4 bytes; 0 if out of range. */
-    private static long readUnsigned(byte[] bytes, int at, int size) {
-        if (at < 0 || at + size > bytes.length) {
-            return 0;
-        }
-        ByteBuffer view = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        return size == Short.BYTES ? Short.toUnsignedLong(view.getShort(at)) : Integer.toUnsignedLong(view.getInt(at));
     }
 }

@@ -60,7 +60,7 @@ final class Compiler {
     /** The cross compilers on PATH, and on arm64 the native one. */
     static List<Path> onPath() {
         boolean arm64 = System.getProperty("os.arch", "").equals("aarch64");
-        return Setup.onPath(arm64 ? List.of(PROGRAM, "gcc") : List.of(PROGRAM));
+        return HostPackages.findOnPath(arm64 ? List.of(PROGRAM, "gcc") : List.of(PROGRAM));
     }
 
     /** The cross compilers that need no download: the fetched one, or else those on PATH. */

@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
 import dev.pagetwin.checker.common.host.Subprocess;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -24,6 +26,18 @@ public final class HostPackages {
     /** Returns the programs that are not on PATH. */
     public static List<String> missing(List<String> programs) {
         return programs.stream().filter(name -> Subprocess.onPath(name) == null).toList();
+    }
+
+    /** Returns the paths of those programs that are on PATH. */
+    static List<Path> findOnPath(List<String> names) {
+        List<Path> programs = new ArrayList<>();
+        for (String name : names) {
+            Path program = Subprocess.onPath(name);
+            if (program != null) {
+                programs.add(program);
+            }
+        }
+        return programs;
     }
 
     /** One line that names the programs, and the command that installs them all. */

@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * file in the same directory whose name differs only in the kind.
  */
 final class KernelPackages {
-    /** The prefix before the release in the name of a package's file. */
+    /** Matches a package's file name up to the release: {@code linux-binary-} in {@code linux-binary-7.2...deb}. */
     private static final String KIND = "^linux-[a-z-]+?-(?=\\d)";
 
     private static final Predicate<String> IMAGE = name -> name.startsWith("vmlinuz");
@@ -33,14 +33,13 @@ final class KernelPackages {
     private static final Predicate<String> CONFIG = name -> name.matches("config(-\\d.*)?");
 
     private final KernelCache cache;
-    private final Path first;
-    /** Each package, and where it is unpacked. */
-    private final Map<Path, Path> roots = new LinkedHashMap<>();
+    private final Path firstPackage;
+    private final Map<Path, Path> directoryByPackage = new LinkedHashMap<>();
 
     KernelPackages(KernelCache cache, List<Path> packages) {
         this.cache = cache;
-        this.first = packages.get(0);
-        packages.forEach(archive -> roots.put(archive, unpack(cache, archive)));
+        this.firstPackage = packages.get(0);
+        packages.forEach(archive -> directoryByPackage.put(archive, unpack(cache, archive)));
     }
 
     static boolean isPackage(Path file) {
@@ -70,7 +69,7 @@ final class KernelPackages {
         Path image = files(root, IMAGE)
                 .findFirst()
                 .orElseThrow(() -> new SetupException(release + ": its packages have no image"));
-        Files.write(to.resolve("Image"), BuiltKernel.read(image));
+        Files.write(to.resolve("Image"), ImageFile.read(image));
         Path modules = Stream.of("usr/lib/modules/", "lib/modules/")
                 .map(place -> root.resolve(place + release))
                 .filter(Files::isDirectory)
@@ -114,7 +113,7 @@ final class KernelPackages {
      * first, and then the siblings of the given kinds.
      */
     private @Nullable Path packageWith(Predicate<String> name, String... kinds) {
-        List<Path> holders = roots.entrySet().stream()
+        List<Path> holders = directoryByPackage.entrySet().stream()
                 .filter(entry -> has(entry.getValue(), name))
                 .<Path>map(Map.Entry::getKey)
                 .toList();
@@ -125,7 +124,7 @@ final class KernelPackages {
         List<Path> candidates = new ArrayList<>(holders);
         Stream.of(kinds).map(this::sibling).filter(Files::isRegularFile).forEach(candidates::add);
         for (Path archive : candidates) {
-            Path root = roots.computeIfAbsent(archive, unused -> unpack(cache, archive));
+            Path root = directoryByPackage.computeIfAbsent(archive, unused -> unpack(cache, archive));
             if (has(root, name)) {
                 return root;
             }
@@ -135,16 +134,16 @@ final class KernelPackages {
 
     /** Whether one package holds both the image and the config, as with older kernels. */
     private boolean isSinglePackage() {
-        return roots.values().stream().anyMatch(unpacked -> has(unpacked, IMAGE) && has(unpacked, CONFIG));
+        return directoryByPackage.values().stream().anyMatch(unpacked -> has(unpacked, IMAGE) && has(unpacked, CONFIG));
     }
 
     private Path sibling(String kind) {
-        return first.resolveSibling(Directories.name(first).replaceFirst(KIND, "linux-" + kind + "-"));
+        return firstPackage.resolveSibling(Directories.name(firstPackage).replaceFirst(KIND, "linux-" + kind + "-"));
     }
 
     private SetupException missing(String part, String kind) {
         Path sibling = sibling(kind);
-        return new SetupException(first + ": has no " + part + "; give "
+        return new SetupException(firstPackage + ": has no " + part + "; give "
                 + (Files.exists(sibling) ? "the linux-" + kind + " package" : sibling.getFileName() + " beside it or")
                 + " as another --kernel");
     }

@@ -126,7 +126,7 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
     }
 
     private static String hostApt() {
-        return Setup.onPath(List.of("apt-get")).get(0).toString();
+        return HostPackages.findOnPath(List.of("apt-get")).get(0).toString();
     }
 
     /** The URL in the first line that matches the pattern. */

@@ -43,7 +43,7 @@ public final class FakeCache {
     /** Fills a cache with all but a kernel, and returns its QEMU, which runs these lines of shell to boot a guest. */
     public static Path withQemu(Path root, String... boot) throws IOException {
         KernelCache cache = KernelCache.at(root);
-        stub(GuestProgram.plugin(cache), Setup.onPath(List.of("cc")));
+        stub(GuestProgram.plugin(cache), HostPackages.findOnPath(List.of("cc")));
         stub(GuestProgram.executor(cache), Compiler.installed(cache));
         Path qemu = Files.createDirectories(cache.qemuDirectory()).resolve(Qemu.PROGRAM);
         BundledPrograms.script(

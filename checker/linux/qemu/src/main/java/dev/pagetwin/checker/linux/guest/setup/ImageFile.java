@@ -1,0 +1,114 @@
+package dev.pagetwin.checker.linux.guest.setup;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.zip.GZIPInputStream;
+
+/**
+ * Reads the file of an arm64 kernel, whose header Documentation/arch/arm64/booting.rst describes. An image with an EFI
+ * stub has a PE/COFF header too.
+ */
+final class ImageFile {
+    /** The magic number {@code ARM\x64} in the header of an uncompressed image. */
+    private static final int MAGIC = 0x644d5241;
+
+    private static final int GZIP_MAGIC = 0x8b1f;
+    private static final int ELF_MAGIC = 0x464c457f;
+
+    // Byte offsets in the image's header.
+    private static final int FLAGS_AT = 24;
+    private static final int MAGIC_AT = 56;
+    private static final int PE_AT = 60;
+
+    // Bits 1 and 2 of the flags give the page size.
+    private static final int PAGE_SIZE_MASK = 3 << 1;
+    private static final int PAGE_SIZE_16K = 2 << 1;
+
+    // The PE/COFF header: byte offsets of two fields, and its size.
+    private static final int PE_SECTION_COUNT_AT = 6;
+    private static final int PE_OPTIONAL_SIZE_AT = 20;
+    private static final int PE_HEADER_BYTES = 24;
+
+    // A section header: byte offsets of two fields, and its size.
+    private static final int SECTION_SIZE_AT = 16;
+    private static final int SECTION_OFFSET_AT = 20;
+    private static final int SECTION_BYTES = 40;
+
+    /** With 16K pages a huge page has 32 MB instead of 2 MB, so a guest needs this much more memory in each node. */
+    private static final int EXTRA_MEGABYTES_FOR_16K_PAGES = 384;
+
+    private ImageFile() {}
+
+    /** Reads and decompresses an image, and checks that it is complete and for arm64. */
+    static byte[] read(Path file) {
+        try {
+            byte[] bytes = Files.readAllBytes(file);
+            if (readUnsigned(bytes, 0, Short.BYTES) == GZIP_MAGIC) {
+                try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
+                    bytes = in.readAllBytes();
+                }
+            }
+            if (readUnsigned(bytes, MAGIC_AT, Integer.BYTES) != MAGIC) {
+                String hint = readUnsigned(bytes, 0, Integer.BYTES) == ELF_MAGIC
+                        ? "; use " + BuiltKernel.BUILT + " instead of vmlinux"
+                        : "";
+                throw new SetupException(file + ": is no kernel image for arm64, uncompressed or gzip" + hint);
+            }
+            long expected = declaredLength(bytes);
+            if (bytes.length < expected) {
+                throw new SetupException(file + ": found " + bytes.length + " bytes, expected " + expected);
+            }
+            return bytes;
+        } catch (IOException e) {
+            throw new SetupException(file + ": cannot be read, " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Returns the extra megabytes that an image needs for its page size. With 16K pages a PMD-sized huge page has 32
+     * MB, and a test program may hold twenty huge pages.
+     */
+    static int extraMegabytesForPageSize(Path image) {
+        try (InputStream in = Files.newInputStream(image)) {
+            byte[] header = in.readNBytes(FLAGS_AT + 1);
+            boolean has16kPages =
+                    header.length > FLAGS_AT && (header[FLAGS_AT] & PAGE_SIZE_MASK) == PAGE_SIZE_16K;
+            return has16kPages ? EXTRA_MEGABYTES_FOR_16K_PAGES : 0;
+        } catch (IOException e) {
+            throw Directories.failed(image, e);
+        }
+    }
+
+    /** The image size in bytes according to its PE/COFF headers; 0 if it has none. */
+    private static long declaredLength(byte[] image) {
+        int header = (int) readUnsigned(image, PE_AT, Integer.BYTES);
+        int sections = (int) readUnsigned(image, header + PE_SECTION_COUNT_AT, Short.BYTES);
+        int sectionTable =
+                header + PE_HEADER_BYTES + (int) readUnsigned(image, header + PE_OPTIONAL_SIZE_AT, Short.BYTES);
+        long end = 0;
+        boolean hasPeHeader = header > 0;
+        int endOfTable = sectionTable + sections * SECTION_BYTES;
+        for (int at = sectionTable; hasPeHeader && at < endOfTable; at += SECTION_BYTES) {
+            long size = readUnsigned(image, at + SECTION_SIZE_AT, Integer.BYTES);
+            long offset = readUnsigned(image, at + SECTION_OFFSET_AT, Integer.BYTES);
+            end = Math.max(end, offset + size);
+        }
+        return end;
+    }
+
+    /** Reads a little-endian integer of 2 or 4 bytes; 0 if out of range. */
+    private static long readUnsigned(byte[] bytes, int at, int size) {
+        if (at < 0 || at + size > bytes.length) {
+            return 0;
+        }
+        ByteBuffer view = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+        return size == Short.BYTES ? Short.toUnsignedLong(view.getShort(at)) : Integer.toUnsignedLong(view.getInt(at));
+    }
+}

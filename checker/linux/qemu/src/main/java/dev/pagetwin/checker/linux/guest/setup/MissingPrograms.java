@@ -1,0 +1,50 @@
+package dev.pagetwin.checker.linux.guest.setup;
+
+import dev.pagetwin.checker.common.host.SetupException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Lists the programs that the user must install, because the host lacks them and {@link Setup} cannot fetch them. */
+record MissingPrograms(KernelCache cache, HostTools tools) {
+    /** The programs that the user must install before this host can build and boot a kernel. */
+    List<String> forKernelBuilds() {
+        List<String> missing = forGuests(/* needsCrossCompiler= */ true);
+        missing.addAll(HostPackages.missing(List.of("patch")));
+        missing.addAll(HostPackages.missing(HostPackages.KBUILD));
+        return missing;
+    }
+
+    /**
+     * The programs that the user must install before a guest can run. With apt, pagetwin fetches QEMU, bubblewrap and
+     * the cross compiler itself. It never fetches the host's own C compiler.
+     */
+    List<String> forGuests(boolean needsCrossCompiler) {
+        List<String> missing = new ArrayList<>();
+        if (!Apt.available()) {
+            if (!tools.isSandboxChosen() && !Files.exists(cache.bubblewrapDirectory())) {
+                missing.addAll(HostPackages.missing(List.of(Bubblewrap.PROGRAM)));
+            }
+            if (!Files.exists(cache.qemuDirectory()) && !Qemu.isInstalled(cache.scratch())) {
+                missing.add(Qemu.PROGRAM);
+            }
+            if (needsCrossCompiler
+                    && !Files.exists(cache.compilerDirectory())
+                    && Compiler.onPath().isEmpty()) {
+                missing.add(Compiler.PROGRAM);
+            }
+        }
+        // The host's C compiler is needed only if the cache has no binary of the plugin.
+        if (GuestProgram.plugin(cache).anyBuild().isEmpty()) {
+            missing.addAll(HostPackages.missing(List.of("cc")));
+        }
+        return missing;
+    }
+
+    /** Throws a {@link SetupException} with the command that installs the missing programs, if any. */
+    static void requireNone(List<String> missing) {
+        if (!missing.isEmpty()) {
+            throw new SetupException(HostPackages.advice(missing));
+        }
+    }
+}

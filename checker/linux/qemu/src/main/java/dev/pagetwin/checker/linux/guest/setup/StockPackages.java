@@ -1,0 +1,96 @@
+package dev.pagetwin.checker.linux.guest.setup;
+
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.linux.common.host.Checksums;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+
+/**
+ * Fetches Debian's ("stock") kernels, their sources and a C library for the guest, on behalf of {@link Setup}. The
+ * caller must hold the {@link SetupLock}.
+ */
+record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<String> log, Consumer<String> progress) {
+    private static final List<String> LIBC_PACKAGES =
+            List.of("libc6-dev", "libcap-dev", "libnuma-dev", "liburing-dev", "libstdc++6");
+
+    /** Returns a stock kernel from the cache, or fetches it. */
+    KernelImage kernel(KernelVersion wanted) {
+        // For example "6.12", "6.12-16k" or "newest".
+        String requestedName = wanted.version() + wanted.pages();
+        for (KernelImage image : cache.kernels()) {
+            Path directory = cache.directoryOf(image.name());
+            // A kernel that was fetched as "newest" has a marker file of that name in its directory.
+            if (image.name().equals(requestedName) || Files.exists(directory.resolve(requestedName))) {
+                if (Checksums.intact(directory)) {
+                    return image;
+                }
+                log.accept("kernel " + image.name() + ": the cached copy is damaged or outdated");
+            }
+        }
+        return fetchKernel(wanted, requestedName);
+    }
+
+    /** Downloads the newest Debian kernel of the wanted version into the cache. */
+    private KernelImage fetchKernel(KernelVersion wanted, String requestedName) {
+        KernelVersion.Offer offer = wanted.offer(suite -> downloads.guestApt(suite).named(wanted.images()), log);
+        Apt apt = downloads.guestApt(offer.suite());
+        Apt.PackageVersion imagePackage = offer.offered();
+        String name = wanted.name(imagePackage.version());
+        // The image, the modules and the config may be in separate packages.
+        List<Apt.PackageVersion> parts = apt.withKernelDependencies(imagePackage.name(), wanted.parts());
+        Apt.Installer keepBootFiles = (unpacked, destination) -> {
+            String release = imagePackage.name().substring("linux-image-".length());
+            KernelPackages.keep(cache, unpacked, release, destination);
+            Checksums.record(destination);
+            // This marker file lets a later run find the kernel that "newest" stood for, even offline.
+            Files.createFile(destination.resolve(requestedName));
+        };
+        downloads.report("kernel " + name, apt.installExactly(parts, cache.directoryOf(name), keepBootFiles));
+        return cache.kernel(name);
+    }
+
+    /** Implements {@link Setup#libc}. */
+    Path libc() {
+        Path directory = cache.root().resolve("libc");
+        if (!Files.exists(directory) && Apt.available()) {
+            Apt apt = downloads.guestApt(Suite.TRIXIE);
+            downloads.report("libc", apt.install(LIBC_PACKAGES, directory, StockPackages::keepSysroot));
+        }
+        return directory;
+    }
+
+    private static void keepSysroot(Path unpacked, Path destination) throws IOException {
+        Files.move(unpacked.resolve("usr"), destination.resolve("usr"));
+        Files.createSymbolicLink(destination.resolve("lib"), Path.of("usr/lib"));
+    }
+
+    /** Implements {@link Setup#sources}. */
+    String sources(String version, Path tree, List<String> directories) {
+            KernelVersion.Offer offer = KernelVersion.of(version)
+                    .offer(suite -> downloads.guestApt(suite).named(Pattern.compile("linux-source-\\d.*")), log);
+            Apt.PackageVersion sourcePackage = offer.offered();
+            String name = sourcePackage.name();
+            downloads.guestApt(offer.suite()).installExactly(List.of(sourcePackage), tree, (unpacked, destination) -> {
+                progress.accept("unpacking " + name);
+                String archive = unpacked + "/usr/src/" + name + ".tar.xz";
+                List<String> tar =
+                        new ArrayList<>(List.of("tar", "--strip-components=1", "-I" + cache.xz(), "-xf", archive));
+                directories.forEach(directory -> tar.add(name + "/" + directory));
+                new Subprocess(tar)
+                        .in(destination)
+                        .run(unpacked, Duration.ofMinutes(15))
+                        .orThrow(name + ": cannot be unpacked, ");
+                // Debian appends rules to .gitignore that make git ignore the whole tree, so delete them. A failure is
+                // ignored, since a partial tree has no .gitignore.
+                new Subprocess("sed", "-i", "/^# Debian packaging/,$d", destination + "/.gitignore")
+                        .run(unpacked, Duration.ofMinutes(1));
+            });
+            return sourcePackage.version();
+    }
+}
