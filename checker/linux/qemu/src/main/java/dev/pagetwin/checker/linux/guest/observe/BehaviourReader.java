@@ -44,7 +44,7 @@ final class BehaviourReader {
      */
     private final boolean hasMachineWideCall;
 
-    // The parts of the behaviour, which documents them.
+    // These become the fields of the Behaviour.
     private final Map<Observable, String> values = new LinkedHashMap<>();
     private final Map<Observable, Long> counterAmounts = new HashMap<>();
     private final Map<String, Long> absoluteCounters = new LinkedHashMap<>();

@@ -89,7 +89,8 @@ record AptConfiguration(Path directory, Suite suite, String architecture, Mirror
                 "Acquire::Retries \"1\";",
                 "Acquire::http::Timeout \"20\";",
                 "Acquire::https::Timeout \"20\";"));
-        if (mirror.expired()) {
+        boolean allowsExpiredLists = mirror.expired();
+        if (allowsExpiredLists) {
             lines.add("Acquire::Check-Valid-Until \"false\";");
         }
         // Copy the host's proxy settings.

@@ -230,5 +230,4 @@ public final class Setup {
             downloads.forgetApts();
         }
     }
-
 }

@@ -38,12 +38,12 @@ final class QemuVm implements Vm {
      * @param before the state before the last request; null for the initial state
      * @param pause the paused program, or null if there is none
      */
-    private record RequestHistory(
-            @Nullable RequestHistory before,
+    private record ReachedState(
+            @Nullable ReachedState before,
             byte[] request,
             @Nullable Pause pause) {}
 
-    private static final RequestHistory INITIAL = new RequestHistory(/* before= */ null, new byte[0], /* pause= */ null);
+    private static final ReachedState INITIAL = new ReachedState(/* before= */ null, new byte[0], /* pause= */ null);
 
     private final VmConfig config;
     /** Why this VM must boot again to return to a state; null if snapshots work. */
@@ -51,9 +51,9 @@ final class QemuVm implements Vm {
 
     private Guest guest;
     /** The state that the guest is in. */
-    private RequestHistory state = INITIAL;
+    private ReachedState state = INITIAL;
     /** The state to which {@link #restore} returns. */
-    private RequestHistory savedState = INITIAL;
+    private ReachedState savedState = INITIAL;
 
     QemuVm(VmConfig config, Guest guest, @Nullable String whyNoSnapshots) {
         this.config = config;
@@ -109,7 +109,7 @@ final class QemuVm implements Vm {
         guest = QemuBoot.bootAndWarmUp(config);
         List<byte[]> requests = new ArrayList<>();
         // Walk back to the initial state, and collect the requests with the oldest first.
-        for (RequestHistory past = savedState; past != null && past != INITIAL; past = past.before()) {
+        for (ReachedState past = savedState; past != null && past != INITIAL; past = past.before()) {
             requests.add(0, past.request());
         }
         requests.forEach(request -> guest.exchange(request, new Trace()));
@@ -146,7 +146,7 @@ final class QemuVm implements Vm {
         Trace trace = recordAndExchange(RequestEncoder.run(program, profile, nextCall), traceSoFar(program));
         if (trace.end() == Trace.End.PAUSED) {
             // recordAndExchange() has recorded the new state. Add the pause to that state.
-            state = new RequestHistory(state.before(), state.request(), new Pause(program, calls, trace));
+            state = new ReachedState(state.before(), state.request(), new Pause(program, calls, trace));
         }
         return trace;
     }
@@ -221,7 +221,7 @@ final class QemuVm implements Vm {
 
     /** Sends a request and collects the answer. The request is recorded, so that the new state can be rebuilt. */
     private Trace recordAndExchange(byte[] request, Trace trace) {
-        state = new RequestHistory(state, request, /* pause= */ null);
+        state = new ReachedState(state, request, /* pause= */ null);
         return guest.exchange(request, trace);
     }
 
