@@ -144,7 +144,7 @@ final class KernelOptions {
     }
 
     private static boolean arePathsOfBuiltKernel(List<String> values) {
-        return BuiltKernel.names(values);
+        return BuiltKernel.isGivenAsPaths(values);
     }
 
     /** These options as the text of a shell command, for the line that says how to replay a failure. */

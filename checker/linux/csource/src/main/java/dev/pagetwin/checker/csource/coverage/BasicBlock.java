@@ -78,7 +78,7 @@ record BasicBlock(Unit precedingUnit, List<String> guard, boolean isBracelessBod
         if (unit.is(Kind.CONTROL)) {
             return true;
         }
-        return unit.is(Kind.STATEMENT) && !unit.structural() && !unit.doesNothing();
+        return unit.is(Kind.STATEMENT) && !unit.isStructural() && !unit.doesNothing();
     }
 
     /** The text to insert after {@link #precedingUnit}, so that the block begins with a call. */

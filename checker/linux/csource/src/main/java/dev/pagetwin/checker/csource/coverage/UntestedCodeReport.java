@@ -169,7 +169,7 @@ public final class UntestedCodeReport {
 
     /**
      * The tokens of the blocks that ran. For each function that was called, the tokens of its variable declarations
-     * ({@link Unit#structural}) are added too.
+     * ({@link Unit#isStructural}) are added too.
      */
     private List<String> tokensThatRan() {
         List<String> tokens = new ArrayList<>();
@@ -180,7 +180,7 @@ public final class UntestedCodeReport {
                 }
             }
             if (wasCalled(probed)) {
-                probed.function().body().stream().filter(Unit::structural).forEach(unit -> tokens.addAll(unit.words()));
+                probed.function().body().stream().filter(Unit::isStructural).forEach(unit -> tokens.addAll(unit.words()));
             }
         }
         return tokens;

@@ -143,9 +143,9 @@ final class Crashes {
      * sleeps, {@code trace.text()} has the stack of the sleeping task.
      */
     private static Failure stall(Trace trace, int call, Function<long[], String> symbolize) {
-        boolean spins = trace.stack().length > 0;
+        boolean spins = trace.stalledStack().length > 0;
         // /proc/PID/stack puts "[<0>]" before each frame.
-        String stack = spins ? symbolize.apply(trace.stack()) : trace.text().replace("[<0>]", "");
+        String stack = spins ? symbolize.apply(trace.stalledStack()) : trace.text().replace("[<0>]", "");
         String message = spins
                 ? "no return after " + Protocol.STALL_INSTRUCTIONS / 1_000_000 + " million instructions"
                 : "a call sleeps forever";

@@ -114,7 +114,7 @@ public final class FeatureProbe {
      */
     private static @Nullable Reason whyMissing(Capabilities found, Feature feature, Runner runner) {
         if (feature == Feature.TWO_CPUS) {
-            String obstacle = runner.image().oneCpuBecause();
+            String obstacle = runner.image().whyOnlyOneCpu();
             return obstacle == null ? null : Reason.unavailable(obstacle);
         }
         if (feature == Feature.GIGANTIC) {
@@ -209,7 +209,7 @@ public final class FeatureProbe {
         if (!found.has(Feature.BRD)) {
             return Reason.unavailable("no brd for its image");
         }
-        boolean hasSnapshots = runner.vm().slowBecause() == null;
+        boolean hasSnapshots = runner.vm().whyNoSnapshots() == null;
         return hasSnapshots ? null : Reason.unavailable("needs snapshots");
     }
 

@@ -96,7 +96,7 @@ public final class LeakDetector {
         Usage drift = first.usage().since(usageWithoutCalls(referenceSetup));
         // Some programs move a counter for good reasons. Drop those counters.
         for (Program program : programs) {
-            drift.counters().keySet().removeIf(counter -> !counter.countsWith(program));
+            drift.counters().keySet().removeIf(counter -> !counter.revealsLeakIn(program));
         }
         if (maxReadings <= 1 || !hasAnyCounter(drift, needsConfirmation)) {
             return CounterReading.of(drift);

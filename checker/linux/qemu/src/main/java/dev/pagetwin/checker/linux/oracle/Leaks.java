@@ -11,7 +11,7 @@ import java.util.Map;
  * The failures for the leak counters that have drifted. One leak moves many counters, so a report shows only the most
  * telling ones.
  *
- * @param reported a failure for each {@link LeakCounter#primary} counter, or else one for the first counter
+ * @param reported a failure for each {@link LeakCounter#isPrimary} counter, or else one for the first counter
  * @param implied the failures for the other counters
  */
 record Leaks(List<Failure> reported, List<Failure> implied) {
@@ -23,7 +23,7 @@ record Leaks(List<Failure> reported, List<Failure> implied) {
             String message = counter.describe(amount, vm.pageSize());
             Failure failure = new Failure(
                     Failure.Kind.LEAK, counter.name(), Failure.NO_CALL, message, /* detail= */ "", /* mismatch= */ null, amount);
-            if (counter.primary()) {
+            if (counter.isPrimary()) {
                 reported.add(failure);
             } else if (!Usage.isReclaimable(vm, counter)) {
                 implied.add(failure);

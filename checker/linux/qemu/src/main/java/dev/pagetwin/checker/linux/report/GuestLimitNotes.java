@@ -50,7 +50,7 @@ public final class GuestLimitNotes {
 
     /** Notes which checks of the TLB rules and of the page invariants cannot be made on this guest. */
     public static void reportMissingChecks(KernelSummary summary, VmConfig vm) {
-        if (!vm.monitored()) {
+        if (!vm.isMonitored()) {
             summary.note(Topic.SKIPPED, "the TLB rules and the invariants, because of " + VmConfig.NO_MONITORS);
         } else if (vm.layout().equals(Layout.NONE)) {
             // The layout has the addresses and field offsets by which kernel structures are read. It is known only for

@@ -109,7 +109,7 @@ public record FailurePages(KernelRun run) {
             return StateTable.read(
                     finding, savedAfter, ShownKernel.of(run.runner(), vm), ShownKernel.of(base, baseVm), stop);
         }
-        boolean needsLayout = vm.layout().equals(Layout.NONE) && vm.monitored();
+        boolean needsLayout = vm.layout().equals(Layout.NONE) && vm.isMonitored();
         return needsLayout
                 ? readStockKernel(finding, savedAfter, vm, stop)
                 : StateTable.read(finding, savedAfter, ShownKernel.of(run.runner(), vm), /* base= */ null, stop);

@@ -128,7 +128,7 @@ public final class KernelBoot {
             throw new BadInput("--set " + setting + ": the kernel returns " + error + ", expected " + expected);
         });
         vm.host().versions().lines().forEach(line -> summary.detailNote(Topic.TOOLS, line));
-        String whyNoSnapshots = runner.vm().slowBecause();
+        String whyNoSnapshots = runner.vm().whyNoSnapshots();
         if (whyNoSnapshots != null) {
             summary.note(Topic.NOTE, "each return to the initial state costs a boot: " + whyNoSnapshots);
         }

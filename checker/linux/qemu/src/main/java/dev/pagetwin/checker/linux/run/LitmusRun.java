@@ -60,7 +60,7 @@ final class LitmusRun {
 
     /** Returns why this kernel cannot run the program of a case, or null if it can. */
     private static @Nullable String whySkipped(Program program, Capabilities kernel, boolean isImage) {
-        Feature missingFeature = kernel.lacks(program);
+        Feature missingFeature = kernel.missingFeatureFor(program);
         if (missingFeature == null) {
             return kernel.fitsDisk(program.setup()) ? null : "the file is too large for the guest's disk";
         }

@@ -72,8 +72,8 @@ final class FunctionTests {
          * new if only candidates without a call have run it, since a single call is the better test.
          */
         boolean addAndTellIfNew(Code code, Candidate candidate) {
-            boolean isNewToAll = code.addTo(ranByAnyTransition);
-            return candidate.hasNoCall ? isNewToAll : code.addTo(ranByCalls);
+            boolean isNewToAll = code.addToAndReportGrowth(ranByAnyTransition);
+            return candidate.hasNoCall ? isNewToAll : code.addToAndReportGrowth(ranByCalls);
         }
     }
 
@@ -102,7 +102,7 @@ final class FunctionTests {
         }
     }
 
-    /** The key is the hash of the path, {@link Code#path}. */
+    /** The key is the hash of the path, {@link Code#pathHash}. */
     private final Map<Integer, FunctionPath> paths = new LinkedHashMap<>();
 
     /** For the hash of each path, the number of the first counterexample that took it. */
@@ -110,7 +110,7 @@ final class FunctionTests {
 
     /** Records that a candidate ran {@code code}, which lies within the function. */
     void addTransition(Code code, Candidate candidate, KnownCode knownCode) {
-        FunctionPath path = paths.get(code.path());
+        FunctionPath path = paths.get(code.pathHash());
         if (path == null) {
             boolean ranNewCode = knownCode.addAndTellIfNew(code, candidate);
             // A new path without new instructions is dropped if the function has enough paths. It is also dropped for
@@ -120,7 +120,7 @@ final class FunctionTests {
             }
             path = new FunctionPath(candidate);
             path.ranNewCode = ranNewCode;
-            paths.put(code.path(), path);
+            paths.put(code.pathHash(), path);
         } else if (candidate.cost < path.cheapest.cost) {
             path.cheapest = candidate;
             path.ranNewCode |= knownCode.addAndTellIfNew(code, candidate);
@@ -146,7 +146,7 @@ final class FunctionTests {
 
     /** Records that the counterexample with this number ran {@code code}, which lies within the function. */
     void addCounterexample(Code code, int number) {
-        counterexampleByPath.putIfAbsent(code.path(), number);
+        counterexampleByPath.putIfAbsent(code.pathHash(), number);
     }
 
     /** Returns the number of one counterexample for each path. */

@@ -237,7 +237,7 @@ public final class MeteredKernel {
         for (int sample = 0; sample < LATENCY_SAMPLES; sample++) {
             // Each race has two calls, the mmap first. Calls are counted from 1.
             int mmapCallNumber = 2 * sample + 1;
-            int interruptTime = trace.interrupt(mmapCallNumber);
+            int interruptTime = trace.firstInterruptDelay(mmapCallNumber);
             // A negative time means that no interrupt was seen.
             if (interruptTime >= 0) {
                 latencies.add(interruptTime - LATENCY_DELAY);

@@ -59,7 +59,7 @@ final class NoveltyTracker {
      */
     Set<Novelty> add(Transition transition, Distance distance, Code executed, long stepsSpent) {
         BitSet knownCode = codeByDistance.computeIfAbsent(distance, absent -> new BitSet());
-        boolean ranNewCode = executed.addTo(knownCode);
+        boolean ranNewCode = executed.addToAndReportGrowth(knownCode);
         boolean concernsPatch =
                 transition.enteredChangedFunction() || transition.ranPatch() || transition.hasDifferences();
         if (!concernsPatch) {
@@ -81,7 +81,7 @@ final class NoveltyTracker {
             }
         }
         if (ranNewCode) {
-            boolean isNewInChangedFunction = executed.within(patch.functions()).addTo(codeInChangedFunctions);
+            boolean isNewInChangedFunction = executed.within(patch.functions()).addToAndReportGrowth(codeInChangedFunctions);
             novelties.add(isNewInChangedFunction ? Novelty.NEW_PATH : Novelty.NEW_DETAIL);
         }
         return novelties;

@@ -39,7 +39,7 @@ final class PatchProgress {
         }
         if (transition.hasCallWithoutInjectedFailure()) {
             Code changedCodeRun = executed.within(kernels.patch().changed());
-            changedCodeRun.addTo(changedCodeRunWithoutInjection);
+            changedCodeRun.addToAndReportGrowth(changedCodeRunWithoutInjection);
         }
         hasRunPatchWithoutInjection |= transition.ranPatch() && transition.hasNoInjectedFailure();
         hasCallEnteredChangedFunction |= transition.hasCall() && distance != Distance.ELSEWHERE;
@@ -79,7 +79,7 @@ final class PatchProgress {
         if (!hasCallEnteredChangedFunction || !coversEachChangedFunction(coverage)) {
             return Distance.ELSEWHERE;
         }
-        boolean someChangedCodeHasNotRun = kernels.patch().changed().missingIn(changedCodeRunWithoutInjection) > 0;
+        boolean someChangedCodeHasNotRun = kernels.patch().changed().countRunsNotCoveredBy(changedCodeRunWithoutInjection) > 0;
         return someChangedCodeHasNotRun ? Distance.IN_CHANGED_FUNCTION : Distance.AT_PATCH;
     }
 

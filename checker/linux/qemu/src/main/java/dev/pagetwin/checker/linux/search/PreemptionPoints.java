@@ -99,7 +99,7 @@ public record PreemptionPoints(
 
     /** Profiles a call on a VM that records its accesses. Returns null if the kernel has no such VM. */
     private static @Nullable Profile profileWithAccesses(Vm.Image image, Program prefix, Call call) {
-        Vm.Image recording = image.recording();
+        Vm.Image recording = image.recordingFootprints();
         if (recording == null) {
             return null;
         }

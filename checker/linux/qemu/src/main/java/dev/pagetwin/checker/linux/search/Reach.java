@@ -27,7 +27,7 @@ public record Reach(int path, int context, List<Integer> sites, boolean differs)
 
     public static Reach of(Patch patch, Code executed, List<Trace.Branch> branches) {
         List<Integer> sites = sites(executed.within(patch.changed()), branches).toList();
-        return new Reach(hash(sites), executed.within(patch.functions()).path(), sites, /* differs= */ false);
+        return new Reach(hash(sites), executed.within(patch.functions()).pathHash(), sites, /* differs= */ false);
     }
 
     /**

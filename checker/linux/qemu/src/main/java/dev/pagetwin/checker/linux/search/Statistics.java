@@ -70,7 +70,7 @@ public final class Statistics {
     public void addChecks(Outcome outcome) {
         outcome.monitoring().invariants().checkCounts().forEach((name, count) -> add(CounterGroup.INVARIANT, name, count));
         add(Counter.STATES, outcome.trace().states().size());
-        add(Counter.BUSY_STATES, outcome.trace().busyStates());
+        add(Counter.BUSY_STATES, outcome.trace().skippedStateCount());
         MmuTrace mmu = outcome.trace().mmu();
         if (!mmu.events().isEmpty()) {
             add(CounterGroup.BBM_LEVEL, String.valueOf(mmu.bbmLevel()), 1);

@@ -148,7 +148,7 @@ final class BaseInquiry {
     private boolean isSlabLeak(Failure failure) {
         return failure.kind() == Failure.Kind.LEAK
                 && LeakCounter.named(failure.subject(), disputed.kernel().pageSize())
-                        .filter(LeakCounter::slab)
+                        .filter(LeakCounter::isSlab)
                         .isPresent();
     }
 
@@ -222,7 +222,7 @@ final class BaseInquiry {
 
     /** Whether the kernel has all features that a program needs, and the specification defines all its calls. */
     private boolean canRunUnchanged(Program program) {
-        boolean hasAllFeatures = disputed.kernel().lacks(program) == null;
+        boolean hasAllFeatures = disputed.kernel().missingFeatureFor(program) == null;
         return hasAllFeatures && program.equals(program.defined());
     }
 

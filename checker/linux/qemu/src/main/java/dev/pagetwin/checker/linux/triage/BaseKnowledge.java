@@ -43,7 +43,7 @@ final class BaseKnowledge {
      */
     boolean lacksCallOf(Runner base, Finding finding) {
         Capabilities ofBase = features(base);
-        return finding.programs().stream().anyMatch(program -> ofBase.lacks(program) != null);
+        return finding.programs().stream().anyMatch(program -> ofBase.missingFeatureFor(program) != null);
     }
 
     /** Returns the features of the base. The first call finds them by running test programs on it. */

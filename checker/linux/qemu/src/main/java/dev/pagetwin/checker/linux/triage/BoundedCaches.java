@@ -73,7 +73,7 @@ final class BoundedCaches {
             return CacheGrowth.UNKNOWN;
         }
         return LeakCounter.named(failure.subject(), kernel.pageSize())
-                .filter(counter -> counter.slab() && !counter.primary())
+                .filter(counter -> counter.isSlab() && !counter.isPrimary())
                 .map(counter -> patched.leakDetector(finding.programs()).growthAfter(counter, CACHE_FILLING_RUNS))
                 .orElse(CacheGrowth.UNKNOWN);
     }

@@ -139,7 +139,7 @@ public final class Judge {
      */
     public boolean isOnlyFillingCache(Finding unshrunk) {
         return unshrunk.failure().kind() == Failure.Kind.LEAK
-                && LeakCounter.holdsCaches(unshrunk.failure().subject())
+                && LeakCounter.mayDriftForAFewRuns(unshrunk.failure().subject())
                 && unshrunk.reproduceOn(patched) == null;
     }
 

@@ -184,7 +184,7 @@ final class ShrinkingCase {
     }
 
     private boolean kernelSupports(Program candidate) {
-        return kernel.lacks(candidate) == null;
+        return kernel.missingFeatureFor(candidate) == null;
     }
 
     /** Runs a candidate, and makes it the current case if it has the same failure. */

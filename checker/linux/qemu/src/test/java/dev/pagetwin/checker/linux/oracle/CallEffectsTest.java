@@ -197,7 +197,7 @@ class CallEffectsTest {
         Map<Program, String> controls = new HashMap<>();
         assertSoftly(softly -> rows(EFFECTS).forEach(row -> {
             Program program = Program.parse(String.join(";", row[0], row[1], row[2]));
-            if (features(version).lacks(program) == null) {
+            if (features(version).missingFeatureFor(program) == null) {
                 Pattern line = Pattern.compile("^" + row[3] + "$", Pattern.MULTILINE);
                 String without = controls.computeIfAbsent(
                         Program.parse(row[0] + ";" + row[2]), control -> evidence(version, control));
@@ -231,7 +231,7 @@ class CallEffectsTest {
     void keepsThePromisesOfTheAbi(String version) {
         Promise.ALL.stream()
                 .flatMap(promise -> promise.programs().stream())
-                .filter(program -> features(version).lacks(program) == null)
+                .filter(program -> features(version).missingFeatureFor(program) == null)
                 .forEach(program -> pass(version, program));
     }
 
@@ -276,7 +276,7 @@ class CallEffectsTest {
         for (String name : (writes + " " + reads).split(" ")) {
             boolean stores = List.of(writes.split(" ")).contains(name);
             Program longer = then(program, name + " granule=77" + (stores ? " data=" + data++ : ""), "read");
-            if (features(version).lacks(longer) == null) {
+            if (features(version).missingFeatureFor(longer) == null) {
                 program = longer;
             }
         }

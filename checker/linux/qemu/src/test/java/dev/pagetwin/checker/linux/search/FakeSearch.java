@@ -63,7 +63,7 @@ public final class FakeSearch implements Scheduler.Listener {
 
     public FakeSearch(Kernels kernels) {
         BitSet changedCode = new BitSet();
-        kernels.patch().changed().addTo(changedCode);
+        kernels.patch().changed().addToAndReportGrowth(changedCode);
         Runner base = kernels.hasBase() ? new Runner(kernels.base()) : null;
         Judge judge = new Judge(new Runner(kernels.tested()), FEATURES, base, changedCode, List.of(), Stop.NEVER);
         this.corpus = new Corpus(kernels, /* indexing= */ false);

@@ -180,7 +180,7 @@ final class Saves implements AutoCloseable {
                 files.add(path);
             } else if (treeWatch == null) {
                 // In a build directory, watch only the kernel image.
-                files.add(path.resolve(BuiltKernel.BUILT));
+                files.add(path.resolve(BuiltKernel.IMAGE_IN_BUILD_TREE));
             } else {
                 files.addAll(patchesBelow(path));
             }

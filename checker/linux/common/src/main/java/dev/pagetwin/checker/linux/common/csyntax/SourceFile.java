@@ -104,17 +104,17 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
     }
 
     /** The indexes of the units on these lines. */
-    public IntStream on(int first, int last) {
+    public IntStream unitIndexesOnLines(int first, int last) {
         return IntStream.range(0, units.size()).filter(i -> units.get(i).overlaps(first, last));
     }
 
-    /** Whether all units on these lines are {@link Unit#structural}, and so have no code of their own. */
-    public boolean structural(int first, int last) {
-        return on(first, last).allMatch(i -> units.get(i).structural());
+    /** Whether all units on these lines are {@link Unit#isStructural}, and so have no code of their own. */
+    public boolean hasOnlyStructuralUnits(int first, int last) {
+        return unitIndexesOnLines(first, last).allMatch(i -> units.get(i).isStructural());
     }
 
     /** The function around a unit, from its signature to its closing brace; empty outside functions. */
-    public List<Unit> function(int index) {
+    public List<Unit> functionAroundUnit(int index) {
         int start = index;
         while (start >= 0 && !units.get(start).is(Unit.Kind.SIGNATURE)) {
             start--;
@@ -142,7 +142,7 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
                     && !wordsOfOther.contains(unit.name())) {
                 bodies.put(
                         unit.name(),
-                        function(i).stream()
+                        functionAroundUnit(i).stream()
                                 .skip(1)
                                 .flatMap(part -> part.words().stream())
                                 .toList());

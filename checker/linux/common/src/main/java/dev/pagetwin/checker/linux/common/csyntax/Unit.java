@@ -74,7 +74,7 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
     }
 
     /** Whether it only gives structure to the code around it: a brace, a label, or a variable without a value. */
-    public boolean structural() {
+    public boolean isStructural() {
         return is(Kind.OPEN, Kind.CLOSE, Kind.LABEL, Kind.CONDITIONAL, Kind.DECLARATION)
                 || is(Kind.CONTROL) && words.size() == 1
                 || is(Kind.STATEMENT)

@@ -162,7 +162,7 @@ public record CallRow(
         }
 
         /** Returns the weight of the first case whose conditions a program meets, or else 0. */
-        public int in(Set<Condition> metConditions) {
+        public int forConditions(Set<Condition> metConditions) {
             for (Case candidate : cases) {
                 if (metConditions.containsAll(candidate.conditions())) {
                     return candidate.weight();

@@ -32,7 +32,7 @@ public final class CallTable {
     private static final CallTable TABLE = parse(Resource.text(CallTable.class, "calls.txt"));
 
     private final List<CallRow> rows = new ArrayList<>();
-    private final List<Feature> features = new ArrayList<>(Feature.OF_ARGUMENTS);
+    private final List<Feature> features = new ArrayList<>(Feature.NEEDED_BY_ARGUMENTS);
     private final Map<String, Set<CallType>> callsByFeature = new HashMap<>();
     private final List<Builder> builders = new ArrayList<>();
     private final Map<CallType, Program> preconditions = new EnumMap<>(CallType.class);

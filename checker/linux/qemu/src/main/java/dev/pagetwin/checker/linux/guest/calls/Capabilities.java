@@ -94,7 +94,7 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
     }
 
     /** A missing feature that a call needs, or null. */
-    public @Nullable Feature lacks(Call setup, Call call) {
+    public @Nullable Feature missingFeatureFor(Call setup, Call call) {
         Feature.Use use = new Feature.Use(setup, call, pmdOrder());
         for (Feature feature : missing.keySet()) {
             if (feature.neededBy(use)) {
@@ -105,12 +105,12 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
     }
 
     /** A missing feature that a program needs, or null. */
-    public @Nullable Feature lacks(Program program) {
+    public @Nullable Feature missingFeatureFor(Program program) {
         // The setup is itself a call, whose arguments can need features.
-        Feature feature = lacks(program.setup(), program.setup());
+        Feature feature = missingFeatureFor(program.setup(), program.setup());
         for (Call call : program.calls()) {
             if (feature == null) {
-                feature = lacks(program.setup(), call);
+                feature = missingFeatureFor(program.setup(), call);
             }
         }
         return feature;

@@ -52,7 +52,7 @@ public record Feature(String text, String probe, String counter, Predicate<Use> 
      * The features that arguments need, in the order of probing. The swap devices come first, since every probe needs a
      * swap device.
      */
-    static final List<Feature> OF_ARGUMENTS = List.of(
+    static final List<Feature> NEEDED_BY_ARGUMENTS = List.of(
             ZRAM,
             BRD,
             LOOP,

@@ -103,7 +103,7 @@ final class BehaviourReader {
     private void addPage(PageState state) {
         pages.add(state);
         String where = "of page " + state.page() + " in " + Arg.MM.text(state.mm());
-        state.values().forEach((name, value) -> values.put(new Observable(Category.PAGE_STATE, name, where), value));
+        state.textBySource().forEach((name, value) -> values.put(new Observable(Category.PAGE_STATE, name, where), value));
     }
 
     /**

@@ -26,12 +26,12 @@ public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<
         ComparablePages facts = new ComparablePages(new TreeMap<>(), new TreeMap<>());
         for (int number = after + 1; number <= program.calls().size(); number++) {
             for (PageState page : PageState.of(program, trace, number)) {
-                facts.visible.put(page.mm() + " " + page.page(), page.lastingFacts());
+                facts.visible.put(page.mm() + " " + page.page(), page.comparableFacts());
             }
             // The plugin's snapshot of the kernel after this call. It is used only if the call reports on some pages.
             GuestState state = trace.states().get(number);
             if (state != null
-                    && !PageState.reported(program.calls().get(number - 1)).isEmpty()) {
+                    && !PageState.pagesReportedBy(program.calls().get(number - 1)).isEmpty()) {
                 facts.add(number, state);
             }
         }

@@ -27,7 +27,7 @@ final class CounterReader {
             Long objects = slabs.get(counter);
             if (objects != null) {
                 values.put(counter, objects);
-            } else if (!counter.slab() && canAddUp(counter, files, countsSlabs)) {
+            } else if (!counter.isSlab() && canAddUp(counter, files, countsSlabs)) {
                 values.put(counter, sum(counter, files));
             }
         }

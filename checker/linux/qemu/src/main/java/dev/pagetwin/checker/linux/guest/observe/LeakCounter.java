@@ -86,7 +86,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
     }
 
     /** Whether the leak counter with this name may drift for a few runs on a correct kernel. */
-    public static boolean holdsCaches(String name) {
+    public static boolean mayDriftForAFewRuns(String name) {
         // The page size decides which files a counter is read from, and not its type.
         return named(name, CounterCatalog.SMALLEST_PAGE_SIZE)
                 .map(LeakCounter::needsRepetition)
@@ -110,7 +110,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
      * leak moves many counters of the kernel. So the other counters are reported only if no primary counter has
      * drifted.
      */
-    public boolean primary() {
+    public boolean isPrimary() {
         return CounterCatalog.of(CounterCatalog.SMALLEST_PAGE_SIZE).isPrimary(this);
     }
 
@@ -119,11 +119,11 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
      * starts a thread or fills a cache.
      */
     public boolean needsRepetition() {
-        return type != Type.BALANCED || !primary();
+        return type != Type.BALANCED || !isPrimary();
     }
 
     /** Whether a drift of this counter means a leak in this program. Some programs move it on a correct kernel too. */
-    public boolean countsWith(Program program) {
+    public boolean revealsLeakIn(Program program) {
         Call setup = program.setup();
         String path = terms.get(0).path();
         // A poisoned page is uncharged while it is still in a cache, so it never leaves its cgroup's statistics.
@@ -151,7 +151,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
     }
 
     /** Whether this counts the objects of a slab cache, which takes {@code CONFIG_SLUB_DEBUG}. */
-    public boolean slab() {
+    public boolean isSlab() {
         return type == Type.SLAB;
     }
 

@@ -76,7 +76,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         long pagemapMask = reportsSharing(program) ? PAGEMAP.allBits() : PAGEMAP.allBits() & ~EXCLUSIVE;
         int hugetlbOrder = program.setup().get(Arg.HUGETLB);
         List<PageState> states = new ArrayList<>();
-        List<Integer> pages = reported(call);
+        List<Integer> pages = pagesReportedBy(call);
         for (int i = 0; i < Math.min(pages.size(), words.length / RawPageState.WORDS); i++) {
             int page = pages.get(i);
             // A program on hugetlb counts in huge pages, but the trace has one descriptor for each base page.
@@ -100,7 +100,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
      * its range. With the argument {@code view=each}, it reports every page of the range. With any other {@code view},
      * and for all other calls, the list is empty.
      */
-    public static List<Integer> reported(Call call) {
+    public static List<Integer> pagesReportedBy(Call call) {
         if (call.is(Arg.VIEW, "each")) {
             return IntStream.range(call.va(), call.va() + call.len()).boxed().toList();
         }
@@ -160,7 +160,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
      * Returns this state without the flags of LRU ageing. They change often, and would make a search treat many
      * equivalent states as different.
      */
-    public PageState abstracted() {
+    public PageState withoutLruFlags() {
         return new PageState(mm, page, pte, pagemap, flags & AGE_INDEPENDENT_FLAGS.allBits(), mapcount, resident, node);
     }
 
@@ -168,7 +168,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
      * Returns the facts of this page as lines, such as {@code PTE write yes}. Of the page flags, only those
      * that depend neither on LRU ageing nor on I/O are included.
      */
-    Set<String> lastingFacts() {
+    Set<String> comparableFacts() {
         Set<String> facts = new TreeSet<>(List.of("mapcount " + mapcount, "resident " + resident, "node " + node));
         PTE.facts(pte).forEach((name, value) -> facts.add("PTE " + name + " " + value));
         PAGEMAP.facts(pagemap).forEach((name, value) -> facts.add("pagemap " + name + " " + value));
@@ -203,7 +203,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     }
 
     /** Each component as text, by the name of the file or system call that it was read from. */
-    Map<String, String> values() {
+    Map<String, String> textBySource() {
         Map<String, String> values = new LinkedHashMap<>();
         values.put("PTE", PTE.text(pte));
         values.put("pagemap", PAGEMAP.text(pagemap));

@@ -46,8 +46,8 @@ public record Usage(Map<LeakCounter, Long> counters, Map<String, Long> vmstat) {
      * @throws GuestException if QEMU fails
      */
     public static boolean isReclaimable(Vm vm, LeakCounter counter) {
-        return counter.slab()
-                && !counter.primary()
+        return counter.isSlab()
+                && !counter.isPrimary()
                 && vm.read(CounterCatalog.reclaimableFlag(counter)).text().startsWith("1");
     }
 

@@ -63,21 +63,21 @@ final class Apt {
         }
     }
 
-    static boolean available() {
+    static boolean isAvailable() {
         return HostPackages.missing(List.of("apt-get", "apt-cache", "apt-config", "dpkg", "dpkg-deb"))
                 .isEmpty();
     }
 
     /** Throws {@link SetupException} if the host lacks apt or dpkg. */
-    static void check() {
-        if (!available()) {
+    static void requireAvailable() {
+        if (!isAvailable()) {
             throw new SetupException("found no apt to fetch Debian's packages with; "
                     + "test your own kernel with linux check --tree TREE or linux check --kernel IMAGE");
         }
     }
 
     /** The host's dpkg architecture name. */
-    static String host(Path scratch) {
+    static String hostArchitecture(Path scratch) {
         return new Subprocess("dpkg", "--print-architecture")
                 .run(scratch, Duration.ofMinutes(1))
                 .orThrow("dpkg --print-architecture: ")
@@ -86,7 +86,7 @@ final class Apt {
 
     /** Downloads packages with their dependencies, and replaces a directory with what the installer keeps of them. */
     Fetched install(List<String> names, Path target, Installer installer) {
-        List<PackageVersion> wanted = new ArrayList<>(closure(names));
+        List<PackageVersion> wanted = new ArrayList<>(withDependencies(names));
         // Messages name the first package of the list, so the first requested package is moved to the front.
         wanted.sort(Comparator.comparingInt(candidate -> candidate.name().equals(names.get(0)) ? 0 : 1));
         return installExactly(wanted, target, installer);
@@ -140,7 +140,7 @@ final class Apt {
     }
 
     /** These packages and their transitive dependencies. */
-    List<PackageVersion> closure(List<String> names) {
+    List<PackageVersion> withDependencies(List<String> names) {
         fetchPackageListsOnce();
         Subprocess.Result plan = runApt("apt-get -q -s --no-install-recommends install", names, directory);
         return AptOutput.installedPackages(plan.orThrow(suite.word() + ": "));
@@ -149,7 +149,7 @@ final class Apt {
     /**
      * Every version of the {@code linux-*} packages whose names match. A suite may have several versions of a package.
      */
-    List<PackageVersion> named(Pattern names) {
+    List<PackageVersion> kernelPackagesMatching(Pattern names) {
         Stream<String> kernelPackages =
                 query("apt-cache pkgnames linux-", List.of()).lines();
         List<String> matching = kernelPackages.filter(names.asMatchPredicate()).toList();

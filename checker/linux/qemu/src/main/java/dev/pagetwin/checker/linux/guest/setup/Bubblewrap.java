@@ -15,7 +15,7 @@ final class Bubblewrap {
     static final String PROGRAM = "bwrap";
 
     /** Ubuntu's sysctl. If it is 1, only a program with an AppArmor profile can use user namespaces. */
-    static final Path RESTRICTION = Path.of("/proc/sys/kernel/apparmor_restrict_unprivileged_userns");
+    static final Path USER_NAMESPACE_SYSCTL = Path.of("/proc/sys/kernel/apparmor_restrict_unprivileged_userns");
 
     private Bubblewrap() {}
 

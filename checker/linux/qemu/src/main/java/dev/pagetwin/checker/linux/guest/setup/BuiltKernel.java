@@ -17,10 +17,10 @@ public record BuiltKernel(KernelCache cache) {
     /** Matches the kernel's banner, such as {@code Linux version 6.12.43 (}. Group 1 is the release. */
     private static final Pattern BANNER = Pattern.compile("Linux version (\\S+) \\(");
     /** Where a build tree has its image. */
-    public static final String BUILT = "arch/arm64/boot/Image";
+    public static final String IMAGE_IN_BUILD_TREE = "arch/arm64/boot/Image";
 
     /** Whether the arguments of {@code --kernel} are paths rather than one kernel version. */
-    public static boolean names(List<String> arguments) {
+    public static boolean isGivenAsPaths(List<String> arguments) {
         String name = arguments.get(0);
         return arguments.size() > 1 || name.contains("/") || name.endsWith(".deb") || Files.exists(Path.of(name));
     }
@@ -62,12 +62,12 @@ public record BuiltKernel(KernelCache cache) {
         if (!Files.isDirectory(path)) {
             return validate(path, modules, /* config= */ null);
         }
-        Path image = Stream.of(BUILT, BUILT + ".gz")
+        Path image = Stream.of(IMAGE_IN_BUILD_TREE, IMAGE_IN_BUILD_TREE + ".gz")
                 .map(path::resolve)
                 .filter(Files::isRegularFile)
                 .findFirst()
                 .orElseThrow(() -> new SetupException(
-                        path + ": has no " + BUILT + "; give a tree in which a kernel for arm64 was built"));
+                        path + ": has no " + IMAGE_IN_BUILD_TREE + "; give a tree in which a kernel for arm64 was built"));
         return validate(image, modules == null ? path : modules, path.resolve(".config"));
     }
 
@@ -82,7 +82,7 @@ public record BuiltKernel(KernelCache cache) {
         Path copiedModules = cache.ownKernelsDirectory().resolve("modules-" + release);
         Directories.replaceAtomically(copiedModules, to -> {
             if (modules != null) {
-                new Modules(modules, release, cache.xz(), cache.scratch()).take(to);
+                new Modules(modules, release, cache.xz(), cache.scratch()).copyNeededTo(to);
             }
         });
         if (config != null && Files.isRegularFile(config)) {

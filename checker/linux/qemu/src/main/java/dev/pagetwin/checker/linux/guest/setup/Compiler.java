@@ -65,7 +65,7 @@ final class Compiler {
 
     /** The cross compilers that need no download: the fetched one, or else those on PATH. */
     static List<Path> installed(KernelCache cache) {
-        Path fetched = in(cache.compilerDirectory());
+        Path fetched = fetchedGccIn(cache.compilerDirectory());
         return Files.exists(fetched) ? List.of(fetched) : onPath();
     }
 
@@ -89,7 +89,7 @@ final class Compiler {
     }
 
     /** The gcc that {@link #fetch} leaves in a directory. */
-    static Path in(Path directory) {
+    static Path fetchedGccIn(Path directory) {
         return directory.resolve("tools").resolve(PROGRAM);
     }
 
@@ -168,7 +168,7 @@ final class Compiler {
                 root,
                 root.resolve("usr/bin/" + TRIPLET + "gcc"),
                 " -B\"$root/start\" --sysroot=\"$root/start\"",
-                in(root));
+                fetchedGccIn(root));
     }
 
     /** Writes a script that runs a program with the bundled libraries, wherever the cache is moved. */

@@ -41,13 +41,13 @@ final class DebianDownloads {
 
     /** Returns the apt for programs that run on this host, such as QEMU. */
     Apt hostApt() {
-        Apt.check();
-        return apt(Suite.TRIXIE, Apt.host(cache.scratch()));
+        Apt.requireAvailable();
+        return apt(Suite.TRIXIE, Apt.hostArchitecture(cache.scratch()));
     }
 
     /** Returns the apt for the packages of a suite and architecture. Throws if the host has no apt. */
     private Apt apt(Suite suite, String architecture) {
-        Apt.check();
+        Apt.requireAvailable();
         return apts.computeIfAbsent(
                 suite.word() + "-" + architecture,
                 name -> new Apt(

@@ -44,7 +44,7 @@ public final class HostPackages {
     static String advice(List<String> programs) {
         String names = String.join(", ", programs)
                 .replace(Qemu.PROGRAM, Qemu.PROGRAM + " (" + Qemu.OLDEST + " or newer, with plugins)");
-        String install = Apt.available()
+        String install = Apt.isAvailable()
                 ? "apt-get install " + packages(programs, DEBIAN)
                 : "dnf install " + packages(programs, FEDORA) + " (Fedora) or pacman -S " + packages(programs, ARCH)
                         + " (Arch)";

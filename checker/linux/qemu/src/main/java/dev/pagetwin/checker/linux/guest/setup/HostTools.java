@@ -86,7 +86,7 @@ final class HostTools {
                 Bubblewrap.discard(directory);
             }
             throw new SetupException(
-                    "no sandbox can be made: " + e.getMessage() + "; " + Bubblewrap.advice(Bubblewrap.RESTRICTION), e);
+                    "no sandbox can be made: " + e.getMessage() + "; " + Bubblewrap.advice(Bubblewrap.USER_NAMESPACE_SYSCTL), e);
         }
     }
 
@@ -132,7 +132,7 @@ final class HostTools {
             Path directory = cache.compilerDirectory();
             Toolchain gnu = findOrFetch(
                     "compiler",
-                    Compiler.in(directory),
+                    Compiler.fetchedGccIn(directory),
                     Compiler.onPath(),
                     gcc -> Compiler.trial(gcc, sandboxFor(gcc, directory), cache.scratch()),
                     () -> Compiler.fetch(downloads.hostApt(), directory));
@@ -196,7 +196,7 @@ final class HostTools {
         }
         // Without apt nothing can be fetched, so say what is wrong with PATH. If PATH is ignored, fetch.get() below
         // reports the missing apt instead.
-        if (usesPath && !Apt.available()) {
+        if (usesPath && !Apt.isAvailable()) {
             String program = Directories.name(cached);
             throw new SetupException(
                     candidates.isEmpty()

@@ -57,7 +57,7 @@ final class ImageFile {
             }
             if (readUnsigned(bytes, MAGIC_AT, Integer.BYTES) != MAGIC) {
                 String hint = readUnsigned(bytes, 0, Integer.BYTES) == ELF_MAGIC
-                        ? "; use " + BuiltKernel.BUILT + " instead of vmlinux"
+                        ? "; use " + BuiltKernel.IMAGE_IN_BUILD_TREE + " instead of vmlinux"
                         : "";
                 throw new SetupException(file + ": is no kernel image for arm64, uncompressed or gzip" + hint);
             }

@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class KernelPackages {
     /** Matches a package's file name up to the release: {@code linux-binary-} in {@code linux-binary-7.2...deb}. */
-    private static final String KIND = "^linux-[a-z-]+?-(?=\\d)";
+    private static final String KIND_PREFIX = "^linux-[a-z-]+?-(?=\\d)";
 
     private static final Predicate<String> IMAGE = name -> name.startsWith("vmlinuz");
     private static final Predicate<String> MODULE = name -> name.matches(".*\\.ko(\\.\\w+)?");
@@ -65,7 +65,7 @@ final class KernelPackages {
      * Keeps the image, the config and the needed modules of a stock kernel, whose packages are all unpacked in one
      * directory.
      */
-    static void keep(KernelCache cache, Path root, String release, Path to) throws IOException {
+    static void keepBootFiles(KernelCache cache, Path root, String release, Path to) throws IOException {
         Path image = files(root, IMAGE)
                 .findFirst()
                 .orElseThrow(() -> new SetupException(release + ": its packages have no image"));
@@ -76,7 +76,7 @@ final class KernelPackages {
                 .findFirst()
                 .orElseThrow(() -> new SetupException(release + ": its packages have no modules"));
         new Modules(modules, release, cache.xz(), cache.scratch())
-                .take(Files.createDirectories(to.resolve("lib/modules/" + release)));
+                .copyNeededTo(Files.createDirectories(to.resolve("lib/modules/" + release)));
         Optional<Path> config = files(root, CONFIG).findFirst();
         if (config.isPresent()) {
             Files.copy(config.get(), to.resolve("config"));
@@ -138,7 +138,7 @@ final class KernelPackages {
     }
 
     private Path sibling(String kind) {
-        return firstPackage.resolveSibling(Directories.name(firstPackage).replaceFirst(KIND, "linux-" + kind + "-"));
+        return firstPackage.resolveSibling(Directories.name(firstPackage).replaceFirst(KIND_PREFIX, "linux-" + kind + "-"));
     }
 
     private SetupException missing(String part, String kind) {

@@ -15,9 +15,9 @@ import java.util.stream.Collectors;
  * A requested kernel: {@code 6.12}, {@code 6.12.43}, {@code newest} or {@code 6.12-16k}.
  *
  * @param version the version number, or {@code newest}
- * @param pages empty for 4 KB pages, {@code -16k} for 16 KB pages
+ * @param pageSizeSuffix empty for 4 KB pages, {@code -16k} for 16 KB pages
  */
-record KernelVersion(String version, String pages) {
+record KernelVersion(String version, String pageSizeSuffix) {
     static final String EXPECTED = "expected newest or a number such as 6.12, 6.12.43 or 6.12-16k";
     private static final Pattern ASKED = Pattern.compile("(\\d+\\.\\d+(?:\\.\\d+)?|newest)(-16k|)");
 
@@ -32,22 +32,22 @@ record KernelVersion(String version, String pages) {
         return new KernelVersion(String.valueOf(matcher.group(1)), String.valueOf(matcher.group(2)));
     }
 
-    boolean newest() {
+    boolean isNewest() {
         return version.equals("newest");
     }
 
     /** Matches the image packages of the smallest available flavour. */
-    Pattern images() {
+    Pattern imagePackageNames() {
         return Pattern.compile("linux-image-\\d.*" + flavour());
     }
 
     /** Packages that hold the image, its modules and its configuration. */
-    Pattern parts() {
+    Pattern partPackageNames() {
         return Pattern.compile("linux-(image|binary|modules|base)-\\d.*" + flavour());
     }
 
     private String flavour() {
-        return pages.isEmpty() ? "-cloud-arm64" : "-arm64-16k";
+        return pageSizeSuffix.isEmpty() ? "-cloud-arm64" : "-arm64-16k";
     }
 
     /** The suites that may have this version, the likeliest first. */
@@ -72,7 +72,7 @@ record KernelVersion(String version, String pages) {
      *
      * @throws SetupException if no valid suite has one, or a list cannot be fetched
      */
-    Offer offer(Function<Suite, List<Apt.PackageVersion>> packages, Consumer<String> log) {
+    Offer findNewestOffer(Function<Suite, List<Apt.PackageVersion>> packages, Consumer<String> log) {
         Map<Suite, SetupException> expired = new EnumMap<>(Suite.class);
         Offer best = null;
         for (Suite suite : suites()) {
@@ -89,7 +89,7 @@ record KernelVersion(String version, String pages) {
                 best = new Offer(suite, candidate);
             }
             // For a given version, the first suite that has it wins. Only "newest" must search all suites.
-            if (best != null && !newest()) {
+            if (best != null && !isNewest()) {
                 break;
             }
         }
@@ -99,10 +99,10 @@ record KernelVersion(String version, String pages) {
         if (best == null) {
             String searchedSuites = suites().stream().map(Suite::word).collect(Collectors.joining(", "));
             throw new SetupException(
-                    "kernel " + version + pages + ": found none in " + searchedSuites + ", " + EXPECTED);
+                    "kernel " + version + pageSizeSuffix + ": found none in " + searchedSuites + ", " + EXPECTED);
         }
         for (Suite suite : expired.keySet()) {
-            log.accept("kernel " + version + pages + ": passing over " + suite.word()
+            log.accept("kernel " + version + pageSizeSuffix + ": passing over " + suite.word()
                     + ", whose package list has expired; --allow-expired accepts it");
         }
         return best;
@@ -110,7 +110,7 @@ record KernelVersion(String version, String pages) {
 
     /** Whether a package has the requested version. For example, 6.12 covers 6.12.43, but not 6.120. */
     private boolean covers(Apt.PackageVersion candidate) {
-        return newest() || (upstreamVersion(candidate.version()) + ".").startsWith(version + ".");
+        return isNewest() || (upstreamVersion(candidate.version()) + ".").startsWith(version + ".");
     }
 
     /** The upstream part of a Debian version. */
@@ -121,6 +121,6 @@ record KernelVersion(String version, String pages) {
     /** The kernel's name in the cache, given its package version. */
     String name(String found) {
         // The newest kernel is named by its first two numbers, such as 6.12.
-        return (newest() ? found.replaceFirst("^(\\d+\\.\\d+).*", "$1") : version) + pages;
+        return (isNewest() ? found.replaceFirst("^(\\d+\\.\\d+).*", "$1") : version) + pageSizeSuffix;
     }
 }

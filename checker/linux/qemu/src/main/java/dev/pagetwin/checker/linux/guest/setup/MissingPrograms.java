@@ -21,7 +21,7 @@ record MissingPrograms(KernelCache cache, HostTools tools) {
      */
     List<String> forGuests(boolean needsCrossCompiler) {
         List<String> missing = new ArrayList<>();
-        if (!Apt.available()) {
+        if (!Apt.isAvailable()) {
             if (!tools.isSandboxChosen() && !Files.exists(cache.bubblewrapDirectory())) {
                 missing.addAll(HostPackages.missing(List.of(Bubblewrap.PROGRAM)));
             }

@@ -34,7 +34,7 @@ record Modules(Path root, String release, Path xz, Path scratch) {
     }
 
     /** Copies and decompresses the required modules and their dependencies. */
-    void take(Path to) throws IOException {
+    void copyNeededTo(Path to) throws IOException {
         selectInLoadOrder(candidates(root), file -> checkRelease(file, copy(file, to)));
     }
 
@@ -48,7 +48,7 @@ record Modules(Path root, String release, Path xz, Path scratch) {
         return copy;
     }
 
-    /** The required modules among those that {@link #take} copied, each after its dependencies. */
+    /** The required modules among those that {@link #copyNeededTo} copied, each after its dependencies. */
     static List<Path> loadOrder(Path directory) throws IOException {
         return selectInLoadOrder(Directories.files(directory), file -> file);
     }

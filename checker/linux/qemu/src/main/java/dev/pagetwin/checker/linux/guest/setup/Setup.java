@@ -125,7 +125,7 @@ public final class Setup {
             boolean mustCompileExecutor =
                     GuestProgram.executor(cache).anyBuild().isEmpty();
             MissingPrograms.requireNone(missingPrograms.forGuests(mustCompileExecutor));
-            if (BuiltKernel.names(kernel)) {
+            if (BuiltKernel.isGivenAsPaths(kernel)) {
                 KernelImage own =
                         new BuiltKernel(cache).at(kernel.stream().map(Path::of).toList(), modules);
                 return new Prepared(own, guestFor(own, DEFAULT_MEGABYTES));

@@ -22,7 +22,7 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
     /** Returns a stock kernel from the cache, or fetches it. */
     KernelImage kernel(KernelVersion wanted) {
         // For example "6.12", "6.12-16k" or "newest".
-        String requestedName = wanted.version() + wanted.pages();
+        String requestedName = wanted.version() + wanted.pageSizeSuffix();
         for (KernelImage image : cache.kernels()) {
             Path directory = cache.directoryOf(image.name());
             // A kernel that was fetched as "newest" has a marker file of that name in its directory.
@@ -38,15 +38,15 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
 
     /** Downloads the newest Debian kernel of the wanted version into the cache. */
     private KernelImage fetchKernel(KernelVersion wanted, String requestedName) {
-        KernelVersion.Offer offer = wanted.offer(suite -> downloads.guestApt(suite).named(wanted.images()), log);
+        KernelVersion.Offer offer = wanted.findNewestOffer(suite -> downloads.guestApt(suite).kernelPackagesMatching(wanted.imagePackageNames()), log);
         Apt apt = downloads.guestApt(offer.suite());
         Apt.PackageVersion imagePackage = offer.offered();
         String name = wanted.name(imagePackage.version());
         // The image, the modules and the config may be in separate packages.
-        List<Apt.PackageVersion> parts = apt.withKernelDependencies(imagePackage.name(), wanted.parts());
+        List<Apt.PackageVersion> parts = apt.withKernelDependencies(imagePackage.name(), wanted.partPackageNames());
         Apt.Installer keepBootFiles = (unpacked, destination) -> {
             String release = imagePackage.name().substring("linux-image-".length());
-            KernelPackages.keep(cache, unpacked, release, destination);
+            KernelPackages.keepBootFiles(cache, unpacked, release, destination);
             Checksums.record(destination);
             // This marker file lets a later run find the kernel that "newest" stood for, even offline.
             Files.createFile(destination.resolve(requestedName));
@@ -58,7 +58,7 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
     /** Implements {@link Setup#libc}. */
     Path libc() {
         Path directory = cache.root().resolve("libc");
-        if (!Files.exists(directory) && Apt.available()) {
+        if (!Files.exists(directory) && Apt.isAvailable()) {
             Apt apt = downloads.guestApt(Suite.TRIXIE);
             downloads.report("libc", apt.install(LIBC_PACKAGES, directory, StockPackages::keepSysroot));
         }
@@ -73,7 +73,7 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
     /** Implements {@link Setup#sources}. */
     String sources(String version, Path tree, List<String> directories) {
             KernelVersion.Offer offer = KernelVersion.of(version)
-                    .offer(suite -> downloads.guestApt(suite).named(Pattern.compile("linux-source-\\d.*")), log);
+                    .findNewestOffer(suite -> downloads.guestApt(suite).kernelPackagesMatching(Pattern.compile("linux-source-\\d.*")), log);
             Apt.PackageVersion sourcePackage = offer.offered();
             String name = sourcePackage.name();
             downloads.guestApt(offer.suite()).installExactly(List.of(sourcePackage), tree, (unpacked, destination) -> {

@@ -82,7 +82,7 @@ public record Code(int[] bounds) {
     }
 
     /** Adds these instructions to a set, and returns whether the set has grown. */
-    public boolean addTo(BitSet known) {
+    public boolean addToAndReportGrowth(BitSet known) {
         boolean added = false;
         for (int i = 0; i < bounds.length; i += 2) {
             if (known.nextClearBit(bounds[i]) < bounds[i + 1]) {
@@ -94,7 +94,7 @@ public record Code(int[] bounds) {
     }
 
     /** Counts the runs that have an instruction outside {@code known}. */
-    public int missingIn(BitSet known) {
+    public int countRunsNotCoveredBy(BitSet known) {
         int count = 0;
         for (int i = 0; i < bounds.length; i += 2) {
             if (known.nextClearBit(bounds[i]) < bounds[i + 1]) {
@@ -105,7 +105,7 @@ public record Code(int[] bounds) {
     }
 
     /** A hash that identifies the path taken through the kernel. Only the empty set has the hash 0. */
-    public int path() {
+    public int pathHash() {
         // Setting the lowest bit keeps the hash from being 0.
         return isEmpty() ? 0 : Arrays.hashCode(bounds) << 1 | 1;
     }

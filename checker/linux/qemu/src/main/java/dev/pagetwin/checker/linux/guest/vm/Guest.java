@@ -61,7 +61,7 @@ final class Guest implements AutoCloseable {
     private final Console console;
     /** What the guest has reported during its boot and warm-up. */
     private final Trace bootTrace = new Trace();
-    private @Nullable String lacking;
+    private @Nullable String missingForSnapshots;
     /** Runs when a hook has stopped the guest for gdb. */
     private Runnable onWaitForGdb = () -> {};
 
@@ -113,12 +113,12 @@ final class Guest implements AutoCloseable {
 
     /** Names what this QEMU lacks for taking snapshots. Null if it can take them. */
     @Nullable
-    String lacking() {
-        return lacking;
+    String missingForSnapshots() {
+        return missingForSnapshots;
     }
 
     /** Returns whether the guest takes requests. After a panic or a stall it takes only a restore. */
-    boolean alive() {
+    boolean acceptsRequests() {
         return !closed && !stalledOrPanicked;
     }
 
@@ -140,13 +140,13 @@ final class Guest implements AutoCloseable {
 
     /** Installs hooks for the next exchange. */
     void install(Hooks hooks) {
-        onWaitForGdb = hooks.stopped();
+        onWaitForGdb = hooks.onWaitForGdb();
         send(RequestEncoder.hooks(hooks));
     }
 
     /** Sends a request without waiting for an answer. If QEMU has ended, the next exchange says why. */
     void send(byte[] request) {
-        if (!alive()) {
+        if (!acceptsRequests()) {
             throw new GuestException("the guest has ended");
         }
         try {
@@ -198,7 +198,7 @@ final class Guest implements AutoCloseable {
             switch (type) {
                 case READY -> pageSize = payload.getInt();
                 case LACKING ->
-                    lacking = StandardCharsets.US_ASCII.decode(payload).toString();
+                    missingForSnapshots = StandardCharsets.US_ASCII.decode(payload).toString();
                 case STOPPED -> {
                     // Turns the watchdog off, since the user may spend any time in gdb.
                     answeredInTime.complete(true);
@@ -208,7 +208,7 @@ final class Guest implements AutoCloseable {
             }
             stalledOrPanicked = type == Protocol.Message.STALL || type == Protocol.Message.RESET;
         } while (!stalledOrPanicked && type != Protocol.Message.READY && type != Protocol.Message.STEP);
-        trace.finish(trace.end(), console.next());
+        trace.finish(trace.end(), console.awaitOutputOfRequest());
         if (type == Protocol.Message.RESET && !trace.console().contains("Kernel panic")) {
             close();
             throw new GuestException("the guest reset itself without a panic");
@@ -224,7 +224,7 @@ final class Guest implements AutoCloseable {
     /** Waits for a QEMU that has closed its output, and describes how it ended. */
     private GuestException describeExit(CompletableFuture<Boolean> answeredInTime, Duration limit) {
         int code = qemu.onExit().join().exitValue();
-        String text = console.next();
+        String text = console.awaitOutputOfRequest();
         close();
         boolean timedOut = !answeredInTime.getNow(/* valueIfAbsent= */ true);
         if (timedOut) {

@@ -10,9 +10,9 @@ import java.util.Map;
  * @param points the action for each hooked function, by its first instruction (see {@link Trace#instruction})
  * @param call the number of a call, from 1. {@link Kind#STOP} is active from the start of this call, and
  *     {@link Kind#INTERRUPT} follows its thread
- * @param stopped runs when the guest waits for gdb
+ * @param onWaitForGdb runs when the guest waits for gdb
  */
-public record Hooks(Map<Integer, Hooks.Kind> points, int call, Runnable stopped) {
+public record Hooks(Map<Integer, Hooks.Kind> points, int call, Runnable onWaitForGdb) {
     /** The action at a hooked instruction. */
     public enum Kind {
         NONE,
@@ -37,7 +37,7 @@ public record Hooks(Map<Integer, Hooks.Kind> points, int call, Runnable stopped)
      *
      * @param stack the PC, the link register and the return addresses as instructions, innermost first
      */
-    public record Entry(int call, int[] stack) {}
+    public record InterruptedStack(int call, int[] stack) {}
 
     /** Hooks that never stop the guest. */
     public Hooks(Map<Integer, Kind> points) {

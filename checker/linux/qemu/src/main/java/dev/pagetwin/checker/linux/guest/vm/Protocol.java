@@ -225,7 +225,7 @@ public final class Protocol {
         FAST_PATHS,
         /** The sequence number of a record of the kernel log, and its text so far. */
         LOG,
-        /** The kernel stack of a call at the moment when a racing call begins: a {@link Hooks.Entry}. */
+        /** The kernel stack of a call at the moment when a racing call begins: a {@link Hooks.InterruptedStack}. */
         ENTRY,
         /** The guest waits for gdb. */
         STOPPED,

@@ -40,14 +40,14 @@ final class QemuBoot {
 
     static QemuVm boot(VmConfig config) {
         Guest guest = bootAndWarmUp(config);
-        String missing = guest.lacking();
+        String missing = guest.missingForSnapshots();
         if (missing != null) {
             // Without snapshots the executor writes the stale tags in place of the plugin, and it reaches only 8 MB.
             return new QemuVm(config, guest, "QEMU lacks " + missing + "; also, only 8 MB of free pages hold tags");
         }
         // The snapshots cannot be tested if the kernel has crashed during its boot. The caller sees the crash in the
         // boot trace.
-        String snapshotProblem = guest.alive() ? whySnapshotsFail(config, guest) : null;
+        String snapshotProblem = guest.acceptsRequests() ? whySnapshotsFail(config, guest) : null;
         if (snapshotProblem == null) {
             return new QemuVm(config, guest, /* whyNoSnapshots= */ null);
         }
@@ -64,13 +64,13 @@ final class QemuBoot {
     static Guest bootAndWarmUp(VmConfig config) {
         Guest guest = Guest.boot(config);
         // With snapshots, the plugin puts the stale tags on free pages. Without them, SCRIBBLE has to do that.
-        boolean canTakeSnapshots = guest.lacking() == null;
+        boolean canTakeSnapshots = guest.missingForSnapshots() == null;
         int scribbled = canTakeSnapshots ? SCRIBBLE_DATA : SCRIBBLE_DATA_AND_TAGS;
         for (byte[] request : List.of(
                 RequestEncoder.run(EMPTY_PROGRAM, /* profile= */ false, Protocol.NO_CALL),
                 RequestEncoder.request(Request.SETTLE),
                 RequestEncoder.request(Request.SCRIBBLE, scribbled))) {
-            if (guest.alive()) {
+            if (guest.acceptsRequests()) {
                 guest.exchange(request, guest.bootTrace());
             }
         }
@@ -95,7 +95,7 @@ final class QemuBoot {
      */
     private static Sample sample(QemuVm vm, Guest guest) {
         Trace run = vm.run(EMPTY_PROGRAM, /* profile= */ false);
-        Trace settled = guest.alive() ? vm.settle() : run;
+        Trace settled = guest.acceptsRequests() ? vm.settle() : run;
         vm.reset();
         // completion(0) is the result of the setup, with its start and end time.
         return new Sample(String.valueOf(run.completion(0)), run.instructions(), settled.instructions(), settled.end());

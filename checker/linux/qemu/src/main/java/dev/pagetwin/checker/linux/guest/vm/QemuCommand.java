@@ -43,7 +43,7 @@ final class QemuCommand {
     private static String pluginArgument(VmConfig guest) {
         List<String> options = new ArrayList<>();
         options.add("file=" + escape(guest.host().plugin()));
-        if (guest.monitored() || guest.footprints()) {
+        if (guest.isMonitored() || guest.footprints()) {
             options.add("layout=" + guest.layout().argument());
         }
         if (guest.host().qemuVersion().hasFastPaths() && !guest.parameters().contains(VmConfig.NO_FAST_PATHS)) {

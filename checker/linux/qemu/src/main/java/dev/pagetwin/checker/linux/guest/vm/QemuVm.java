@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>It has two ways of returning to an earlier state. Normally the QEMU plugin saves and restores snapshots. If this
  * QEMU cannot do that, the VM boots again and repeats the requests that led to the state, which works because the guest
- * is deterministic. {@link #slowBecause} then gives the reason.
+ * is deterministic. {@link #whyNoSnapshots} then gives the reason.
  */
 final class QemuVm implements Vm {
     /** A program that has paused after {@code calls} calls, and its trace so far. */
@@ -231,7 +231,7 @@ final class QemuVm implements Vm {
     }
 
     @Override
-    public @Nullable String slowBecause() {
+    public @Nullable String whyNoSnapshots() {
         return whyNoSnapshots;
     }
 

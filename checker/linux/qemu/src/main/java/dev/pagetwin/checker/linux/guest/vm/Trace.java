@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * results so far. Methods that say "since the last pause" cover only the new part.
  */
 public final class Trace {
-    /** See {@link #interrupt}. */
+    /** See {@link #firstInterruptDelay}. */
     public static final int NO_INTERRUPT = -1;
 
     /** How a request ended. After a stall or a panic the guest must be reset or restored. */
@@ -34,7 +34,7 @@ public final class Trace {
         PAUSED,
         /** A process of the program ended before its time; see {@link Trace#waitStatus()}. */
         DIED,
-        /** The kernel has stopped making progress; see {@link Trace#stack()}. */
+        /** The kernel has stopped making progress; see {@link Trace#stalledStack()}. */
         STALLED,
         PANICKED
     }
@@ -187,13 +187,13 @@ public final class Trace {
      * {@link #NO_INTERRUPT}. The recording of interrupts and of preemption points stops when the call reports what it
      * has read from a page, or when a racing call begins.
      */
-    public int interrupt(int call) {
+    public int firstInterruptDelay(int call) {
         return contents.firstInterrupts.getOrDefault(call, NO_INTERRUPT);
     }
 
     /**
      * Returns the call's footprint, which lists its accesses to kernel memory. The footprint is empty unless the call
-     * was profiled since the last pause, on one of the slower VMs that {@link Vm.Image#recording} provides.
+     * was profiled since the last pause, on one of the slower VMs that {@link Vm.Image#recordingFootprints} provides.
      */
     public Footprint footprint(int call) {
         return contents.footprints.getOrDefault(call, Footprint.NONE);
@@ -212,7 +212,7 @@ public final class Trace {
     }
 
     /** How many {@link #states()} the plugin did not read, because the kernel was still at work on user memory. */
-    public int busyStates() {
+    public int skippedStateCount() {
         return contents.skippedStates;
     }
 
@@ -282,7 +282,7 @@ public final class Trace {
     }
 
     /** The return addresses on the kernel's stack after a stall; otherwise empty. */
-    public long[] stack() {
+    public long[] stalledStack() {
         return contents.stalledStack.clone();
     }
 
@@ -308,7 +308,7 @@ public final class Trace {
     }
 
     /** Returns whether the plugin has installed its fast paths, which speed up QEMU's translator, during this boot. */
-    boolean fastPaths() {
+    boolean hasFastPaths() {
         return contents.hasFastPaths;
     }
 
@@ -329,7 +329,7 @@ public final class Trace {
      * The kernel stack of a call at the moment when a racing call began. Empty unless the request had a
      * {@link Hooks.Kind#INTERRUPT} hook, which records that stack.
      */
-    public List<Hooks.Entry> entries() {
+    public List<Hooks.InterruptedStack> interruptedStacks() {
         return contents.interruptedStacks;
     }
 }

@@ -48,7 +48,7 @@ final class TraceContents {
     final MmuTrace mmu = new MmuTrace();
     final SortedMap<Integer, Long> errnoByRefusedSetting = new TreeMap<>();
     final SortedMap<Long, Hooks.Logged> logBySequenceNumber = new TreeMap<>();
-    final List<Hooks.Entry> interruptedStacks = new ArrayList<>();
+    final List<Hooks.InterruptedStack> interruptedStacks = new ArrayList<>();
     final Set<ExecutorError> errors = new LinkedHashSet<>();
     long instructions;
     int skippedStates;
@@ -170,7 +170,7 @@ final class TraceContents {
     private void addInterruptedStack(int call, ByteBuffer payload) {
         int[] frames =
                 LongStream.of(longs(payload)).mapToInt(Trace::instruction).toArray();
-        interruptedStacks.add(new Hooks.Entry(call, frames));
+        interruptedStacks.add(new Hooks.InterruptedStack(call, frames));
     }
 
     private static long[] concat(long[] first, long[] second) {

@@ -48,7 +48,7 @@ public interface Vm extends AutoCloseable {
          * The same kernel in slower VMs, whose profiled runs record a {@link Footprint}. Null if the kernel's
          * {@link Layout} does not allow that.
          */
-        default @Nullable Image recording() {
+        default @Nullable Image recordingFootprints() {
             return null;
         }
 
@@ -70,7 +70,7 @@ public interface Vm extends AutoCloseable {
         /**
          * Why this image is limited to one CPU: its runs on two CPUs would not be deterministic. Null if two CPUs work.
          */
-        default @Nullable String oneCpuBecause() {
+        default @Nullable String whyOnlyOneCpu() {
             return null;
         }
     }
@@ -138,7 +138,7 @@ public interface Vm extends AutoCloseable {
 
     /** Why returning to an earlier state needs a new boot, or null if snapshots work. */
     @Nullable
-    String slowBecause();
+    String whyNoSnapshots();
 
     @Override
     void close();

@@ -151,7 +151,7 @@ public record VmConfig(
 
     /** Returns this guest with {@link #footprints} on, or null if the layout lacks what the plugin needs for them. */
     @Override
-    public Vm.@Nullable Image recording() {
+    public Vm.@Nullable Image recordingFootprints() {
         if (!layout.missingForFootprints().isEmpty()) {
             return null;
         }
@@ -171,16 +171,16 @@ public record VmConfig(
     /** If this guest is monitored but has no layout yet, returns it with the layout that is supplied. */
     @Override
     public Vm.Image readingState(Supplier<Layout> stockLayout) {
-        return layout.equals(Layout.NONE) && monitored() ? withLayout(stockLayout.get()) : this;
+        return layout.equals(Layout.NONE) && isMonitored() ? withLayout(stockLayout.get()) : this;
     }
 
     @Override
     public boolean reads(Layout.Part part) {
-        return monitored() && layout.missing(part).isEmpty();
+        return isMonitored() && layout.missing(part).isEmpty();
     }
 
     @Override
-    public @Nullable String oneCpuBecause() {
+    public @Nullable String whyOnlyOneCpu() {
         QemuVersion qemu = host.qemuVersion();
         return qemu.repeatsTwoCpus() ? null : "they may not repeat in QEMU " + qemu + ", only in 10.0 and 10.1";
     }
@@ -195,7 +195,7 @@ public record VmConfig(
     }
 
     /** Whether the plugin reports what the kernel does to page tables and TLBs, and its state after each call. */
-    public boolean monitored() {
+    public boolean isMonitored() {
         return !List.of(parameters.split(" ")).contains(NO_MONITORS);
     }
 

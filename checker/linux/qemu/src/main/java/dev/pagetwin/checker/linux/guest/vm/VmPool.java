@@ -27,12 +27,12 @@ public final class VmPool implements Vm.Image, AutoCloseable {
 
     private final Vm.Image image;
     /** The VMs that nobody uses, by the setup that they were booted for. */
-    private final Map<Call, Deque<Vm>> idle = new HashMap<>();
+    private final Map<Call, Deque<Vm>> idleVmsBySetup = new HashMap<>();
 
     private final Deque<FutureTask<Vm>> backgroundBoots = new ConcurrentLinkedDeque<>();
     private final Map<Class<?>, Record> remembered = new ConcurrentHashMap<>();
     private @Nullable String symbols;
-    /** The pool for {@link #recording()}; null until it is first needed. */
+    /** The pool for {@link #recordingFootprints()}; null until it is first needed. */
     private @Nullable VmPool recording;
     /** The pool for {@link #readingState(Supplier)}; null until it is first needed. */
     private @Nullable VmPool readingState;
@@ -88,7 +88,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     private synchronized @Nullable Vm takeIdle(Call setup) {
-        Deque<Vm> vms = idle.computeIfAbsent(setup, unused -> new ArrayDeque<>());
+        Deque<Vm> vms = idleVmsBySetup.computeIfAbsent(setup, unused -> new ArrayDeque<>());
         Vm vm = vms.poll();
         // An idle QEMU is a likely victim of the host's OOM killer.
         while (vm != null && vm.hasEnded()) {
@@ -102,7 +102,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     public void release(Call setup, Vm vm) {
         try {
             // Without snapshots a reset is a new boot, so keeping the VM would save nothing.
-            if (vm.slowBecause() == null) {
+            if (vm.whyNoSnapshots() == null) {
                 vm.reset();
                 keep(setup, vm);
                 return;
@@ -114,7 +114,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     private synchronized void keep(Call setup, Vm vm) {
-        idle.computeIfAbsent(setup, unused -> new ArrayDeque<>()).push(vm);
+        idleVmsBySetup.computeIfAbsent(setup, unused -> new ArrayDeque<>()).push(vm);
     }
 
     /** Returns the kernel's symbols. They are read only once, since that costs as much as a boot. */
@@ -136,13 +136,13 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     @Override
-    public @Nullable String oneCpuBecause() {
-        return image.oneCpuBecause();
+    public @Nullable String whyOnlyOneCpu() {
+        return image.whyOnlyOneCpu();
     }
 
     @Override
-    public synchronized Vm.@Nullable Image recording() {
-        Vm.Image variant = image.recording();
+    public synchronized Vm.@Nullable Image recordingFootprints() {
+        Vm.Image variant = image.recordingFootprints();
         if (recording == null && variant != null) {
             recording = new VmPool(variant);
         }
@@ -180,8 +180,8 @@ public final class VmPool implements Vm.Image, AutoCloseable {
             }
         }
         backgroundBoots.clear();
-        idle.values().forEach(vms -> vms.forEach(Vm::close));
-        idle.clear();
+        idleVmsBySetup.values().forEach(vms -> vms.forEach(Vm::close));
+        idleVmsBySetup.clear();
         if (recording != null) {
             recording.close();
         }

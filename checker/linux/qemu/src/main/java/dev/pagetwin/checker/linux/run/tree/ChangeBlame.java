@@ -54,7 +54,7 @@ record ChangeBlame(KernelPair pair) {
                 runner.resume(example, /* unchecked= */ true)
                         .trace()
                         .code(lastCall, lastCall)
-                        .addTo(inLastCall);
+                        .addToAndReportGrowth(inLastCall);
             }
             Set<Integer> patches = patchesOf(inLastCall);
             if (!patches.isEmpty()) {

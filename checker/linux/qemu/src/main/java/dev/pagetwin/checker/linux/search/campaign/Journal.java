@@ -97,7 +97,7 @@ public final class Journal implements Engine {
             Transition transition = tested.transition();
 
             BitSet knownCode = codeByClass.computeIfAbsent(TransitionClass.of(transition), absent -> new BitSet());
-            boolean isNew = tested.code().addTo(knownCode);
+            boolean isNew = tested.code().addToAndReportGrowth(knownCode);
             return isNew ? tested : new JobResult.TestedTransition(transition, Code.NONE, tested.key());
         });
     }

@@ -55,11 +55,11 @@ public final class LitmusResults {
      * that failed or ended early come with a count of 0, and never count as new.
      */
     boolean addRuns(Litmus.Case testCase, Variant variant, JobResult.Answered runs) {
-        runs.code().addTo(ranByCalls);
+        runs.code().addToAndReportGrowth(ranByCalls);
         if (runs.count() == 0) {
             return false;
         }
-        boolean ranNewCode = runs.code().addTo(ranBySamples);
+        boolean ranNewCode = runs.code().addToAndReportGrowth(ranBySamples);
         RunOutcome outcome = testCase.anyChoice().renumberedAsInFile(runs.answer());
         boolean isNewOutcome = !runsOf(testCase).hasIgnoringMeasures(outcome);
         if (variant.hasOutcome()) {

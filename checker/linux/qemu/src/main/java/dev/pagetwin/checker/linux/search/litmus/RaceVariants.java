@@ -104,7 +104,7 @@ final class RaceVariants {
         Call migrate = Call.of(CallType.MIGRATE).with(Arg.VA, lastPage);
         boolean lastPageIsUnused =
                 !program.uses(Arg.WIDE) && program.calls().stream().allMatch(call -> call.pagesNeeded() <= lastPage);
-        if (lastPageIsUnused && kernel.lacks(program.setup(), migrate) == null) {
+        if (lastPageIsUnused && kernel.missingFeatureFor(program.setup(), migrate) == null) {
             return migrate.with(Arg.MM, mm);
         }
         return Call.of(CallType.OBSERVE).with(Arg.VIEW, "system").with(Arg.MM, mm);

@@ -140,7 +140,7 @@ final class SweepPhases {
         if (source.races().stream().allMatch(race -> race.points().complete())) {
             return "swept every shared access";
         }
-        boolean cannotRecordAccesses = runner.image().recording() == null;
+        boolean cannotRecordAccesses = runner.image().recordingFootprints() == null;
         return cannotRecordAccesses
                 ? "swept the unlocks; shared accesses need --tree"
                 : "swept only some shared accesses, since a call sleeps or makes too many";

@@ -67,7 +67,7 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
     /** A feature that a counterexample needs and this kernel lacks, or null. */
     private @Nullable String missingRequirement(KernelCex cex) {
         for (Program program : cex.finding().programs()) {
-            Feature missing = kernel.lacks(program);
+            Feature missing = kernel.missingFeatureFor(program);
             if (missing != null) {
                 return missing.text() + ": " + kernel.missing().get(missing);
             }
@@ -139,7 +139,7 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
     private static boolean recordsSlabLeak(KernelCex cex) {
         // The subject of a leak is the name of the counter that grew.
         return LeakCounter.named(cex.finding().failure().subject(), cex.pageSize())
-                .filter(LeakCounter::slab)
+                .filter(LeakCounter::isSlab)
                 .isPresent();
     }
 }

@@ -105,7 +105,7 @@ public final class AddressSpace {
 
     /** Returns the specification's state after more calls. Null if one is undefined, or the kernel does not have it. */
     private @Nullable Memory predictIfSupported(Program added) {
-        boolean kernelSupportsCalls = kernel.lacks(added) == null;
+        boolean kernelSupportsCalls = kernel.missingFeatureFor(added) == null;
         Memory after = kernelSupportsCalls ? memory : null;
         for (Step step : added.steps()) {
             after = after == null ? null : step.predict(after);
@@ -161,7 +161,7 @@ public final class AddressSpace {
         List<Vma> vmas = windows().sampledVmas();
         // abstracted() drops a page's place in the LRU lists, which would make too many states look different.
         List<Integer> pageHashes =
-                pages.stream().map(page -> page.abstracted().hashCode()).toList();
+                pages.stream().map(page -> page.withoutLruFlags().hashCode()).toList();
         // If the effect of a call does not show in the pages, the call itself must tell the states apart.
         List<String> unobservableCalls = calls.stream()
                 .filter(call -> CallTable.row(call.type()).has(CallRow.Flag.UNOBSERVABLE))

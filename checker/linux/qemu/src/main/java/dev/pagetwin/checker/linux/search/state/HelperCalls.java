@@ -52,7 +52,7 @@ record HelperCalls(AddressSpace space, Capabilities kernel) {
     Call drainLruBatches() {
         int pageAfterSecondWindow = 2 * space.windows().mapping().size();
         Call migrate = byFirstProcess(CallType.MIGRATE).with(Arg.VA, pageAfterSecondWindow);
-        boolean canMigrate = space.memory().defines(migrate) && kernel.lacks(space.memory().setup(), migrate) == null;
+        boolean canMigrate = space.memory().defines(migrate) && kernel.missingFeatureFor(space.memory().setup(), migrate) == null;
         return canMigrate ? migrate : observe("system");
     }
 

@@ -97,7 +97,7 @@ record MoveFilter(
         boolean actsOnFileOrSystem = !type.takes(Arg.VA) && (type.invisible() || type.takes(Arg.OFF));
         boolean hasWeightOrIsAlwaysAllowed = type == CallType.SLEEP
                 || type == CallType.READ
-                || row.weight().in(conditions) > 0;
+                || row.weight().forConditions(conditions) > 0;
         boolean isRedundant = actsOnFileOrSystem && move.call().mm() != Collections.min(processes);
         if (!hasWeightOrIsAlwaysAllowed || isRedundant) {
             return false;
@@ -108,7 +108,7 @@ record MoveFilter(
     }
 
     private boolean kernelSupports(Call call) {
-        return kernel.lacks(Call.of(CallType.SETUP), call) == null;
+        return kernel.missingFeatureFor(Call.of(CallType.SETUP), call) == null;
     }
 
     /** Whether earlier calls have made what a call works on: a pin, a second process or a userfaultfd range. */

@@ -61,7 +61,7 @@ final class ValueConflicts {
             List<Conflict> ruledOutBy = violationsOfNeeds(value);
             Mapping mapping = mappings.get(value.id());
             Program buildingValue = new Program(mapping.setup(), List.of(mapping.mmap())).then(callsOf(value));
-            Feature missing = kernel.lacks(buildingValue);
+            Feature missing = kernel.missingFeatureFor(buildingValue);
             if (missing == null) {
                 for (Value other : incompatibleValues(kernel, value, mappings)) {
                     ruledOutBy.add(new Conflict(List.of(Condition.is(other))));
@@ -154,10 +154,10 @@ final class ValueConflicts {
         Mapping combined = Mapping.of(kernel, List.of(value, other));
         return Limits.consistent(combined.setup())
                 && kernel.fitsDisk(combined.setup())
-                && kernel.lacks(combined.setup(), combined.mmap()) == null;
+                && kernel.missingFeatureFor(combined.setup(), combined.mmap()) == null;
     }
 
     private static boolean hasUnsupportedCall(Capabilities kernel, Program program) {
-        return program.calls().stream().anyMatch(call -> kernel.lacks(program.setup(), call) != null);
+        return program.calls().stream().anyMatch(call -> kernel.missingFeatureFor(program.setup(), call) != null);
     }
 }

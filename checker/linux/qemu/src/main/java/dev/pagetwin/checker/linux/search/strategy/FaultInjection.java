@@ -164,7 +164,7 @@ public final class FaultInjection implements Source {
      */
     private boolean mayContinue(FailureSweep sweep) {
         boolean allChangedCodeRan =
-                corpus.kernels().patch().changed().missingIn(corpus.total().coverage()) == 0;
+                corpus.kernels().patch().changed().countRunsNotCoveredBy(corpus.total().coverage()) == 0;
         if (allChangedCodeRan) {
             return false;
         }

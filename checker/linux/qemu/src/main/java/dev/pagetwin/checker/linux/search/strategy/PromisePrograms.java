@@ -70,7 +70,7 @@ final class PromisePrograms implements Source {
             // SlowPaths runs the programs that need a larger guest.
             boolean needsLargerGuest = program.uses(Arg.RAM);
             boolean lacksBase = promise.needsBase() && base == null;
-            boolean lacksFeature = kernel.lacks(program) != null;
+            boolean lacksFeature = kernel.missingFeatureFor(program) != null;
             if (lacksFeature || needsLargerGuest || lacksBase || worker.shouldStop()) {
                 return;
             }

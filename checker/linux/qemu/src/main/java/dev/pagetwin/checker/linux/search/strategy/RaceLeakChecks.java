@@ -67,7 +67,7 @@ final class RaceLeakChecks {
         knownCode.or(corpus.codeRunByTransitions());
         for (Schedule schedule : schedules) {
             boolean ranNewPartOfPatch = knownSites.addAll(schedule.reach().sites());
-            boolean ranNewInstruction = schedule.code().addTo(knownCode);
+            boolean ranNewInstruction = schedule.code().addToAndReportGrowth(knownCode);
             queueLeakCheck(schedule, ranNewPartOfPatch || ranNewInstruction);
         }
     }

@@ -78,7 +78,7 @@ public final class Translator {
         if (!bounds.regions().isEmpty()) {
             script.caveats.add("no tag storage reuse");
         }
-        require(kernel.lacks(script.program()), kernel);
+        require(kernel.missingFeatureFor(script.program()), kernel);
         return script;
     }
 

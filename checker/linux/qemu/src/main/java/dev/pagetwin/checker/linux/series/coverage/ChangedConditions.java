@@ -34,7 +34,7 @@ final class ChangedConditions {
     /** Adds a changed line, if it belongs to a condition. */
     void add(String path, int line) {
         SourceFile file = tree.patchedFile(path);
-        for (int index : file.on(line, line).toArray()) {
+        for (int index : file.unitIndexesOnLines(line, line).toArray()) {
             Unit unit = file.units().get(index);
             if (unit.is(Unit.Kind.CONTROL) || !Collections.disjoint(unit.words(), OPERATORS)) {
                 for (int number = unit.first(); number <= unit.last(); number++) {

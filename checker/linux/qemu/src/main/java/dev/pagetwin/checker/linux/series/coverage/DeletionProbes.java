@@ -16,7 +16,7 @@ import java.util.OptionalInt;
 record DeletionProbes(SourceFile before, SourceFile after, Probes probes) {
     /** Returns the probe for a hunk that only deletes: the code next to it, or the uses of what it defined. */
     Probe probeOf(Series.Hunk hunk) {
-        List<Unit> deleted = before.on(hunk.oldFirst(), hunk.oldLast())
+        List<Unit> deleted = before.unitIndexesOnLines(hunk.oldFirst(), hunk.oldLast())
                 .mapToObj(before.units()::get)
                 .toList();
         // Assembly has no blocks, so isInsideCode() cannot tell that a deleted instruction was inside code.
@@ -32,7 +32,7 @@ record DeletionProbes(SourceFile before, SourceFile after, Probes probes) {
     /** Whether the place just before a line is inside a statement, a block or a function. */
     private boolean isInsideCode(int line) {
         // The first unit on or after the line. There is none at the end of the file.
-        OptionalInt nextIndex = after.on(line, Integer.MAX_VALUE).findFirst();
+        OptionalInt nextIndex = after.unitIndexesOnLines(line, Integer.MAX_VALUE).findFirst();
         if (nextIndex.isEmpty()) {
             return false;
         }
@@ -40,7 +40,7 @@ record DeletionProbes(SourceFile before, SourceFile after, Probes probes) {
         Unit next = after.units().get(index);
         boolean inBlock = next.depth() > 0 && !next.is(Unit.Kind.DECLARATION);
         boolean inUnit = next.first() < line;
-        boolean inFunction = after.function(index).stream().anyMatch(unit -> unit.first() < line);
+        boolean inFunction = after.functionAroundUnit(index).stream().anyMatch(unit -> unit.first() < line);
         return inUnit || inBlock || inFunction;
     }
 
@@ -52,7 +52,7 @@ record DeletionProbes(SourceFile before, SourceFile after, Probes probes) {
         // For a hunk that adds no line, a diff gives the line before the deletion as the start.
         int previous = Math.max(1, hunk.newStart());
         boolean opensBlock =
-                after.on(previous, previous).anyMatch(i -> after.units().get(i).is(Unit.Kind.CONTROL));
+                after.unitIndexesOnLines(previous, previous).anyMatch(i -> after.units().get(i).is(Unit.Kind.CONTROL));
         return opensBlock ? hunk.newFirst() : previous;
     }
 }

@@ -88,7 +88,7 @@ final class NearbyProbes {
     private boolean isRemovedCondition(SourceFile file, int index, Probe probe, int line) {
         int lineAfterCondition = file.units().get(index).last() + 1;
         int endOfFunction =
-                file.function(index).stream().mapToInt(Unit::last).max().orElse(line);
+                file.functionAroundUnit(index).stream().mapToInt(Unit::last).max().orElse(line);
         return code.probeOfLines(file.path(), lineAfterCondition, endOfFunction).instructions()
                 .containsAll(probe.instructions());
     }
@@ -146,6 +146,6 @@ final class NearbyProbes {
 
     /** Returns the indexes of the units on a line and on all later lines. */
     private static IntStream unitsFrom(SourceFile file, int line) {
-        return file.on(line, Integer.MAX_VALUE);
+        return file.unitIndexesOnLines(line, Integer.MAX_VALUE);
     }
 }

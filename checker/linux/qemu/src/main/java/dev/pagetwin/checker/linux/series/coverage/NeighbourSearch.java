@@ -45,7 +45,7 @@ record NeighbourSearch(Probes probes, CompiledCode code, SourceFile file, int li
         for (int i = index - 1; i >= 0; i--) {
             Unit unit = units.get(i);
             if (unit.is(Kind.SIGNATURE) && code.isCompiledWhenever(file, unit, line)) {
-                return probes.probeOfFunction(file, file.function(i));
+                return probes.probeOfFunction(file, file.functionAroundUnit(i));
             }
             // An earlier jump, such as a return, does not lead to the line, and so proves nothing about it.
             boolean isJumpAway = !isForDeletedCode && unit.jumps();

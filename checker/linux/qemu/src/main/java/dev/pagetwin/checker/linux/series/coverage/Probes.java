@@ -41,7 +41,7 @@ final class Probes {
     Probe probeOfLine(SourceFile file, int line) {
         List<Integer> indexes = new ArrayList<>();
         boolean hasExecutableUnit = false;
-        int[] indexesOnLine = file.on(line, line).toArray();
+        int[] indexesOnLine = file.unitIndexesOnLines(line, line).toArray();
         for (int index : indexesOnLine) {
             Unit unit = file.units().get(index);
             if (!unit.is(Kind.OPEN, Kind.CLOSE) && !unit.doesNothing()) {
@@ -62,7 +62,7 @@ final class Probes {
      */
     Probe probeOfUnit(SourceFile file, int index) {
         Unit unit = file.units().get(index);
-        List<Unit> enclosingFunction = file.function(index);
+        List<Unit> enclosingFunction = file.functionAroundUnit(index);
         if (unit.is(Kind.CONDITIONAL)) {
             return probeOfDirective(file, unit);
         }
@@ -100,8 +100,8 @@ final class Probes {
 
     /** Returns the probe for the whole function that contains a line. */
     Probe probeOfFunctionAt(SourceFile file, int line) {
-        OptionalInt index = file.on(line, Integer.MAX_VALUE).findFirst();
-        return index.isPresent() ? probeOfFunction(file, file.function(index.getAsInt())) : Probe.NOTHING_TO_RUN;
+        OptionalInt index = file.unitIndexesOnLines(line, Integer.MAX_VALUE).findFirst();
+        return index.isPresent() ? probeOfFunction(file, file.functionAroundUnit(index.getAsInt())) : Probe.NOTHING_TO_RUN;
     }
 
     /**

@@ -124,7 +124,7 @@ final class SourceHunks {
 
     /** Whether both sides of a hunk have only braces, labels, directives and declarations. */
     private boolean isStructural(Series.Hunk hunk) {
-        return before.structural(hunk.oldFirst(), hunk.oldLast()) && after.structural(hunk.newFirst(), hunk.newLast());
+        return before.hasOnlyStructuralUnits(hunk.oldFirst(), hunk.oldLast()) && after.hasOnlyStructuralUnits(hunk.newFirst(), hunk.newLast());
     }
 
     /** Returns the lines to measure for a hunk: its added lines, or else the code around what it deletes. */
@@ -162,7 +162,7 @@ final class SourceHunks {
         List<ProbedLine> structuralLines = new ArrayList<>();
         Set<DefinitionKey> definitions = new HashSet<>();
         for (int line : linesWithTokens(hunk)) {
-            List<Unit> units = after.on(line, line).mapToObj(after.units()::get).toList();
+            List<Unit> units = after.unitIndexesOnLines(line, line).mapToObj(after.units()::get).toList();
             Probe probe = fileIsBuilt ? probes.probeOfLine(after, line) : Probe.FILE_NOT_BUILT;
             boolean inDefinition = units.size() == 1 && units.get(0).is(Unit.Kind.DEFINITION);
             if (inDefinition) {
@@ -180,7 +180,7 @@ final class SourceHunks {
             if (probe.equals(Probe.OPTIMISED_AWAY) && isFoldedLabel(units, line)) {
                 continue;
             }
-            if (units.stream().allMatch(Unit::structural)) {
+            if (units.stream().allMatch(Unit::isStructural)) {
                 structuralLines.add(probedLine(line, probe));
             } else {
                 codeLines.add(probedLine(line, probe));

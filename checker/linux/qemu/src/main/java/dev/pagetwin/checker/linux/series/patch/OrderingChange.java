@@ -94,7 +94,7 @@ public record OrderingChange(String path, String primitive) {
     private static Map<String, List<Statement>> statementsByDefinition(SourceFile file) {
         Map<String, List<Statement>> statements = new LinkedHashMap<>();
         for (Unit unit : file.units()) {
-            if (!unit.structural()) {
+            if (!unit.isStructural()) {
                 String name =
                         file.functionAt(unit.first()).map(SourceFunction::name).orElse(unit.name());
                 statements

@@ -45,7 +45,7 @@ public record Preemption(int call, List<Frame> frames) {
      * @param functions the kernel's functions, by their first instructions
      * @return null if no frame is left
      */
-    static @Nullable Preemption of(Hooks.Entry entry, NavigableMap<Integer, String> functions) {
+    static @Nullable Preemption of(Hooks.InterruptedStack entry, NavigableMap<Integer, String> functions) {
         int[] stack = entry.stack();
         List<Frame> frames = new ArrayList<>();
         for (int i = 0; i < stack.length; i++) {

@@ -105,9 +105,9 @@ public final class Recorder {
         if (handlers.isEmpty() || !runEarlierPrograms(runner, programs)) {
             return null;
         }
-        List<Hooks.Entry> entries = runner.vm()
+        List<Hooks.InterruptedStack> entries = runner.vm()
                 .run(last(programs), new Hooks(handlers, call, () -> {}))
-                .entries();
+                .interruptedStacks();
         return entries.isEmpty() ? null : Preemption.of(entries.get(0), functionByStart);
     }
 

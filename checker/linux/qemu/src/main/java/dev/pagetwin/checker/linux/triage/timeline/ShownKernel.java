@@ -13,7 +13,7 @@ import java.util.List;
 public record ShownKernel(Runner runner, String whyNotFullyReadable) {
     /** The kernel of a runner whose guests have this configuration. */
     public static ShownKernel of(Runner runner, VmConfig vm) {
-        if (!vm.monitored()) {
+        if (!vm.isMonitored()) {
             return new ShownKernel(runner, "the kernel runs with " + VmConfig.NO_MONITORS);
         }
         List<String> missing = vm.layout().missing(Layout.Part.SAVED_TAGS);

@@ -95,9 +95,9 @@ final class TimelineReader {
 
     /** Reads the steps in their order, and stops with a note at the first one that cannot be read. */
     private void readSteps(Vm vm, int stallingCall, Stop stop) {
-        boolean lacksFastSnapshots = vm.slowBecause() != null;
+        boolean lacksFastSnapshots = vm.whyNoSnapshots() != null;
         if (lacksFastSnapshots) {
-            notes.add("No page was read, since each call would cost a boot: " + vm.slowBecause() + ".");
+            notes.add("No page was read, since each call would cost a boot: " + vm.whyNoSnapshots() + ".");
             return;
         }
         // The failure may need other programs to run first in the same boot. Run them once, and start each later run

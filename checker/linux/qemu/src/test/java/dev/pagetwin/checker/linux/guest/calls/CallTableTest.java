@@ -73,15 +73,15 @@ class CallTableTest {
     void aCallNeedsTheFeaturesOfItsRow() {
         Feature guards = Feature.named("guard regions");
         Capabilities kernel = FakeSearch.without(FakeSearch.FEATURES, guards, "too old");
-        assertThat(kernel.lacks(Program.parse("setup; madvise.guard-remove"))).isSameAs(guards);
-        assertThat(kernel.lacks(Program.parse("setup; madvise.free"))).isNull();
+        assertThat(kernel.missingFeatureFor(Program.parse("setup; madvise.guard-remove"))).isSameAs(guards);
+        assertThat(kernel.missingFeatureFor(Program.parse("setup; madvise.free"))).isNull();
     }
 
     @Test
     void theFirstMatchingCaseGivesTheWeight() {
         CallRow.Weight weight = CallRow.Weight.parse("unchecked+files:6 files:2");
-        assertThat(weight.in(Set.of(Condition.UNCHECKED, Condition.FILES))).isEqualTo(6);
-        assertThat(weight.in(Set.of(Condition.FILES))).isEqualTo(2);
-        assertThat(weight.in(Set.of(Condition.UNCHECKED))).isZero();
+        assertThat(weight.forConditions(Set.of(Condition.UNCHECKED, Condition.FILES))).isEqualTo(6);
+        assertThat(weight.forConditions(Set.of(Condition.FILES))).isEqualTo(2);
+        assertThat(weight.forConditions(Set.of(Condition.UNCHECKED))).isZero();
     }
 }

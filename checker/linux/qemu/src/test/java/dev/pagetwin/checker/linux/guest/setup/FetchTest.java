@@ -26,7 +26,7 @@ class FetchTest {
     @Test
     void flavoursAreVersionsWithOrWithoutLargePages() {
         assertThat("linux-image-6.12.117+deb13-arm64-16k")
-                .matches(KernelVersion.of("6.12-16k").images());
+                .matches(KernelVersion.of("6.12-16k").imagePackageNames());
         assertThat(KernelVersion.of("newest").name("7.3.4-1~bpo13+1")).isEqualTo("7.3");
         assertThat(KernelVersion.of("6.12-16k").name("6.12.117-1")).isEqualTo("6.12-16k");
         assertThat(KernelVersion.of("6.12.43").name("6.12.43-1~bpo12+1")).isEqualTo("6.12.43");
@@ -37,13 +37,13 @@ class FetchTest {
     @Test
     void selectsOnlyThePackagesOfTheFlavour() {
         assertThat("linux-modules-7.2.13+deb14-cloud-arm64")
-                .matches(KernelVersion.of("newest").parts());
+                .matches(KernelVersion.of("newest").partPackageNames());
         assertThat("linux-image-6.12.117+deb13-arm64-16k")
-                .matches(KernelVersion.of("6.12-16k").parts());
+                .matches(KernelVersion.of("6.12-16k").partPackageNames());
         assertThat("linux-image-6.12.117+deb13-arm64")
-                .doesNotMatch(KernelVersion.of("6.12").parts());
+                .doesNotMatch(KernelVersion.of("6.12").partPackageNames());
         assertThat("linux-image-cloud-arm64")
-                .doesNotMatch(KernelVersion.of("6.12").parts());
+                .doesNotMatch(KernelVersion.of("6.12").partPackageNames());
     }
 
     @Test
@@ -87,7 +87,7 @@ class FetchTest {
         module(from, "lib/odd_name.ko", "");
         module(from, "drivers/net/dummy.ko", "");
         Path to = Files.createDirectories(directory.resolve("to"));
-        new Modules(from, "6.12", NOWHERE, directory).take(to);
+        new Modules(from, "6.12", NOWHERE, directory).copyNeededTo(to);
         assertThat(Modules.loadOrder(to))
                 .extracting(Directories::name)
                 .containsExactly("zsmalloc.ko", "odd_name.ko", "zram.ko");
@@ -166,7 +166,7 @@ class FetchTest {
 
     private static KernelVersion.Offer offer(String version, String errorOfSid, List<String> log) {
         return KernelVersion.of(version)
-                .offer(
+                .findNewestOffer(
                         suite -> {
                             if (suite == Suite.SID) {
                                 throw Apt.failure("", errorOfSid);

@@ -50,7 +50,7 @@ public record FakeKernel(List<FakeBug> bugs, int shift) implements Vm.Image {
     }
 
     @Override
-    public FakeKernel recording() {
+    public FakeKernel recordingFootprints() {
         return this;
     }
 

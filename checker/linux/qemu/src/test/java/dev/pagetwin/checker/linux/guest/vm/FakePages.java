@@ -92,11 +92,11 @@ final class FakePages {
     /** The words of {@code struct page_state} for each page that a call observes. */
     long[] observed(Call call) {
         if (hasFrames()) {
-            return PageState.reported(call).stream()
+            return PageState.pagesReportedBy(call).stream()
                     .flatMapToLong(va -> withFrame(call.mm(), va))
                     .toArray();
         }
-        return PageState.reported(call).stream()
+        return PageState.pagesReportedBy(call).stream()
                 .flatMapToLong(
                         va -> LongStream.of(entries[call.mm()][va], flags, 0, 0, 0, flags == THP ? BLOCK_ORDER : 0))
                 .toArray();

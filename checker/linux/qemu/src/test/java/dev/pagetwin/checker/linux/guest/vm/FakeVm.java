@@ -200,7 +200,7 @@ public final class FakeVm implements Vm {
     private static void observe(
             Answer answer, Program program, int index, FakePages pages, Map<String, Integer> events) {
         Call call = program.calls().get(index - 1);
-        if (!PageState.reported(call).isEmpty()) {
+        if (!PageState.pagesReportedBy(call).isEmpty()) {
             int basePages = program.setup().get(Arg.PAGES) << program.setup().get(Arg.HUGETLB);
             answer.send(Protocol.Message.PAGE_STATES, index, pages.observed(call));
             answer.send(Protocol.Message.PAGE_TABLES, index, pages.descriptors(call.mm(), basePages));
@@ -382,7 +382,7 @@ public final class FakeVm implements Vm {
             }
             LeakCounter counter = bug.counter();
             long growth = bug.growth(state.strikes.getOrDefault(bug, 0));
-            if (counter.slab() && path.equals("/proc/slabinfo")) {
+            if (counter.isSlab() && path.equals("/proc/slabinfo")) {
                 values.merge(counter.name().split(" ")[0], growth, Long::sum);
             }
             for (LeakCounter.Term term : counter.terms()) {
@@ -483,7 +483,7 @@ public final class FakeVm implements Vm {
     }
 
     @Override
-    public String slowBecause() {
+    public String whyNoSnapshots() {
         return null;
     }
 

@@ -29,16 +29,16 @@ class GuestReportsTest {
     @ValueSource(ints = {1, 2})
     void theFirstInterruptFollowsTheDelayOfARace(int cpus) {
         VmConfig stock = SnapshotTest.stock();
-        assumeTrue(cpus == 1 || stock.oneCpuBecause() == null, "this QEMU does not repeat two CPUs");
+        assumeTrue(cpus == 1 || stock.whyOnlyOneCpu() == null, "this QEMU does not repeat two CPUs");
         try (Vm vm = stock.boot(race(cpus, 0).setup())) {
             for (int delay : new int[] {3000, 9000}) {
-                assertThat(run(vm, race(cpus, delay), /* profile= */ true).interrupt(2))
+                assertThat(run(vm, race(cpus, delay), /* profile= */ true).firstInterruptDelay(2))
                         .isBetween(delay - 1000, delay + 1000);
             }
-            assertThat(run(vm, race(cpus, 3000), /* profile= */ false).interrupt(2))
+            assertThat(run(vm, race(cpus, 3000), /* profile= */ false).firstInterruptDelay(2))
                     .isEqualTo(Trace.NO_INTERRUPT);
             assertThat(run(vm, Program.parse("setup; mmap"), /* profile= */ true)
-                            .interrupt(1))
+                            .firstInterruptDelay(1))
                     .isEqualTo(Trace.NO_INTERRUPT);
         }
     }

@@ -65,7 +65,7 @@ class QemuVmTest {
     @Tag("slow")
     void restoresWithAndWithoutSnapshots(String defect, String reason, int boots) throws IOException {
         try (Vm vm = boot(defect)) {
-            assertThat(String.valueOf(vm.slowBecause())).contains(String.valueOf(reason));
+            assertThat(String.valueOf(vm.whyNoSnapshots())).contains(String.valueOf(reason));
             vm.reset();
             long initial = clock(vm);
             vm.save();

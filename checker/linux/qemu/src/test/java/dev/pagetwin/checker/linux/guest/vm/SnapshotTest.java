@@ -113,7 +113,7 @@ public class SnapshotTest {
         try (Vm fast = QemuBoot.boot(config);
                 Vm slow = QemuBoot.boot(config.withParameters(VmConfig.NO_FAST_PATHS))) {
             assertThat(List.of(fast, slow))
-                    .extracting(vm -> vm.bootTrace().fastPaths())
+                    .extracting(vm -> vm.bootTrace().hasFastPaths())
                     .containsExactly(true, false);
             for (Program original : List.of(RACE, OTHER, guest, RACE)) {
                 Program program = new Program(original.setup().with(Arg.CPUS, cpus), original.calls());
@@ -169,7 +169,7 @@ public class SnapshotTest {
         Program race = new Program(RACE.setup().with(Arg.CPUS, cpus), RACE.calls());
         try (Vm vm = QemuBoot.boot(config);
                 Vm booting = new QemuVm(config, QemuBoot.bootAndWarmUp(config), "a test")) {
-            assertThat(vm.slowBecause()).isNull();
+            assertThat(vm.whyNoSnapshots()).isNull();
             Trace first = booting.run(race, /* profile= */ true);
             assertThat(first.completion(race.calls().size())).isNotNull();
             List<Object> expected = contents(first);
@@ -237,7 +237,7 @@ public class SnapshotTest {
         VmConfig config = stock.on(
                 new VmHost(host.sandbox(), host.qemu(), host.qemuVersion(), plugin), stock.image(), stock.initramfs());
         try (Vm vm = config.boot(RACE.setup())) {
-            assertThat(vm.slowBecause()).startsWith("QEMU lacks the symbol tlb_missing");
+            assertThat(vm.whyNoSnapshots()).startsWith("QEMU lacks the symbol tlb_missing");
             vm.runTo(RACE, 3, /* profile= */ false);
             vm.save();
             List<Object> expected = contents(vm.run(RACE, /* profile= */ false));

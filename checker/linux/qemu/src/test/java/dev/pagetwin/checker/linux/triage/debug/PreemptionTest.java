@@ -14,7 +14,7 @@ class PreemptionTest {
     private static List<String> lines(int... stack) {
         Map<Integer, String> functions =
                 Map.of(10, "leaf", 20, "caller", 30, "entry", 40, "__schedule", 50, "preempt_schedule");
-        return Preemption.of(new Hooks.Entry(3, stack), new TreeMap<>(functions))
+        return Preemption.of(new Hooks.InterruptedStack(3, stack), new TreeMap<>(functions))
                 .lines();
     }
 

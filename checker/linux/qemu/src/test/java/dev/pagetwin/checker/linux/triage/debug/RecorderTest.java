@@ -39,7 +39,7 @@ class RecorderTest {
                             new Hooks(recorder.hookPoints(
                                     Map.of("prb_reserve", Hooks.Kind.RESERVE, "prb_final_commit", Hooks.Kind.COMMIT))));
             Trace plain = runner.run(race).trace();
-            assertThat(plain.entries()).isEmpty();
+            assertThat(plain.interruptedStacks()).isEmpty();
             assertThat(plain.completion(4).start())
                     .isLessThan(plain.completion(3).end());
             assertThat(hooked.completion(4)).isEqualTo(plain.completion(4));

@@ -69,7 +69,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         boolean untaggableBacking =
                 call.has(Arg.DEVICE) || (call.has(Arg.MAP) && memory.setup().has(Arg.FILE));
         // If the kernel lacks a feature that the call needs, that feature may be MTE.
-        if (untaggableBacking || kernel.lacks(memory.setup(), call) != null) {
+        if (untaggableBacking || kernel.missingFeatureFor(memory.setup(), call) != null) {
             return call.with(Arg.MTE, false);
         }
         return call;

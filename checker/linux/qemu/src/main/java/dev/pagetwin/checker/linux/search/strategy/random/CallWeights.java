@@ -33,7 +33,7 @@ final class CallWeights {
         int[] weights = new int[ROWS.size()];
         for (CallRow row : ROWS) {
             boolean isRareAndSkipped = row.has(CallRow.Flag.RARE) && !dice.oneIn(8);
-            int weight = isRareAndSkipped ? 0 : row.weight().in(conditions);
+            int weight = isRareAndSkipped ? 0 : row.weight().forConditions(conditions);
             int oddsInEight = weight >= FREQUENT ? keptInEight + 2 : keptInEight;
             boolean kept = row.has(CallRow.Flag.ALWAYS) || dice.timesOutOf(oddsInEight, 8);
             weights[row.type().ordinal()] = kept ? weight * dice.of(1, 1, 2, 3) : 0;

@@ -109,7 +109,7 @@ final class ProgramDraft {
 
     /** Whether the kernel has every feature that a call needs. */
     boolean isSupported(Call call) {
-        return kernel.lacks(memory.setup(), call) == null;
+        return kernel.missingFeatureFor(memory.setup(), call) == null;
     }
 
     /** Returns the first pages of a range, at most as many as one read or write of this program may cover. */

@@ -131,14 +131,14 @@ public final class RandomPrograms implements Source {
     public void learn(Job job, JobResult result) {
         knownCode.or(corpus.codeRunByTransitions());
         List<JobResult.RandomCall> mostNewCodeFirst = result.randomCalls().stream()
-                .sorted(Comparator.comparingInt(call -> -call.code().missingIn(knownCode)))
+                .sorted(Comparator.comparingInt(call -> -call.code().countRunsNotCoveredBy(knownCode)))
                 .toList();
         for (int i = 0; i < mostNewCodeFirst.size() && promisingCalls.size() < PROGRAMS_PER_JOB; i++) {
             JobResult.RandomCall call = mostNewCodeFirst.get(i);
             Move move = call.after().lastMove();
             boolean ranPatch =
                     corpus.kernels().patch().isRunBy(call.code());
-            boolean newCode = call.code().addTo(knownCode);
+            boolean newCode = call.code().addToAndReportGrowth(knownCode);
             boolean newCallInPatch = ranPatch && typesThatRanPatch.add(move.type());
             if (newCode || newCallInPatch) {
                 promisingCalls.add(call.after());

@@ -54,7 +54,7 @@ record HibernationJobs(Capabilities kernel, ValidStartStates validStartStates) {
         for (Promise promise : Promise.ALL) {
             for (Program program : promise.programs()) {
                 boolean needsLargerGuest = program.uses(Arg.RAM);
-                if (needsLargerGuest && kernel.lacks(program) == null) {
+                if (needsLargerGuest && kernel.missingFeatureFor(program) == null) {
                     jobs.add(new SlowJob(SlowPath.HIBERNATION, List.of(program), /* checksLeaks= */ false));
                 }
             }

@@ -148,7 +148,7 @@ public final class SlowPaths implements Source {
         // The counter has only the programs that were not abandoned.
         abandonedPrograms += finished.programs().size() - result.statistics().get(Counter.SLOW_PROGRAMS);
         Code changedCodeRun = Code.of(result.coverage()).within(changed);
-        boolean ranNewChangedCode = changedCodeRun.missingIn(coverageBeforeLastJob) > 0;
+        boolean ranNewChangedCode = changedCodeRun.countRunsNotCoveredBy(coverageBeforeLastJob) > 0;
         if (ranNewChangedCode) {
             testedInFull.add(finished.path());
         }

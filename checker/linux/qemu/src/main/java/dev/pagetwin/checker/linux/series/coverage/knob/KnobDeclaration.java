@@ -68,7 +68,7 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
         }
         // A .name field names a cgroup file if it is part of a definition of a struct cftype.
         boolean namesCgroupFile = field.text().equals("name")
-                && file.on(field.line(), field.line())
+                && file.unitIndexesOnLines(field.line(), field.line())
                         .anyMatch(i -> file.units().get(i).words().contains("cftype"));
         return namesCgroupFile ? Kind.CGROUP : null;
     }

@@ -74,6 +74,6 @@ class ProgramGeneratorTest {
     @MethodSource("dev.pagetwin.checker.linux.guest.calls.CallTable#features")
     void aMissingFeatureIsNotUsed(Feature feature) {
         Capabilities kernel = FakeSearch.without(KERNEL, feature, "turned off");
-        assertThat(programs(kernel, 5, 8).map(kernel::lacks)).containsOnlyNulls();
+        assertThat(programs(kernel, 5, 8).map(kernel::missingFeatureFor)).containsOnlyNulls();
     }
 }
