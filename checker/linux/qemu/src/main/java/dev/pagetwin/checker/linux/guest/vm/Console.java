@@ -8,7 +8,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 
 /**
  * Collects the kernel's console output, which arrives on QEMU's stderr, in a background thread. The guest ends the
- * output of each request with {@link Protocol#END_OF_CONSOLE}, and {@link #awaitOutputOfRequest} returns one such piece.
+ * output of each request with {@link Protocol#END_OF_CONSOLE}, and {@link #awaitOutputOfRequest} returns one such
+ * piece.
  */
 final class Console {
     /** The most characters kept for one request, so that a kernel that prints without end cannot fill the heap. */

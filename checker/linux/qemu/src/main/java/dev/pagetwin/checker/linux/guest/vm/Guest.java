@@ -186,7 +186,7 @@ final class Guest implements AutoCloseable {
         return trace;
     }
 
-    /** Reads messages into the trace, until a message ends the request. {@code answeredInTime} turns the watchdog off. */
+    /** Reads messages until one ends the request. Completing {@code answeredInTime} turns the watchdog off. */
     private void receive(Trace trace, CompletableFuture<Boolean> answeredInTime) throws IOException {
         Protocol.Message type;
         do {
