@@ -221,7 +221,7 @@ final class TimelineReader {
         Program reading = withProbesAfter(probes, pause);
         Trace trace = vm.runTo(reading, pause.lastCall() + probes.size(), /* profile= */ false);
         // The runner has not judged this run, so check here whether it has read a wrong value.
-        Outcome unjudged = new Outcome(reading, trace, /* judged= */ 0, List.of(), /* whyAbandoned= */ null);
+        Outcome unjudged = new Outcome(reading, trace, /* judgedCalls= */ 0, List.of(), /* whyAbandoned= */ null);
         Failure wrong = unjudged.findWrongValue(vm.pageSize());
         mayShowSecurityBug |= wrong != null && wrong.mayBeSecurityBug();
         Map<PageAddress, Content> contents = new HashMap<>();
