@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.common.csyntax;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -18,6 +19,7 @@ import java.util.stream.IntStream;
  * @param words the texts of its tokens
  */
 public record Unit(Kind kind, String name, int first, int last, int end, int depth, List<String> words) {
+    /** Matches the words of a declaration without a value, such as {@code struct page * page ;}. */
     private static final Pattern VARIABLE = Pattern.compile("\\w+ [\\w*][\\w*,\\[\\] ]*;");
 
     public enum Kind {
@@ -59,13 +61,20 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
         return names(words);
     }
 
-    /** The names among some words. Of {@code a->b} that is only {@code .b}, which differs from a variable's name. */
+    /** The names among some words. For {@code a->b} or {@code a.b}, the result has only {@code .b}. */
     public static Set<String> names(List<String> words) {
-        return IntStream.range(0, words.size())
-                .filter(i -> Token.isName(words.get(i)))
-                .filter(i -> i + 1 == words.size() || !words.get(i + 1).matches("\\.|->"))
-                .mapToObj(i -> (i > 0 && words.get(i - 1).matches("\\.|->") ? "." : "") + words.get(i))
-                .collect(Collectors.toSet());
+        Set<String> names = new HashSet<>();
+        for (int i = 0; i < words.size(); i++) {
+            if (Token.isName(words.get(i)) && !isMemberAccessAt(words, i + 1)) {
+                boolean isField = isMemberAccessAt(words, i - 1);
+                names.add((isField ? "." : "") + words.get(i));
+            }
+        }
+        return names;
+    }
+
+    private static boolean isMemberAccessAt(List<String> words, int index) {
+        return 0 <= index && index < words.size() && words.get(index).matches("\\.|->");
     }
 
     /** A placeholder for a deleted statement, such as {@code (void)0;}. */
@@ -73,7 +82,7 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
         return kind == Kind.STATEMENT && String.join(" ", words).matches("(\\( void \\) (\\w+|\\( \\w+ \\)) )?;");
     }
 
-    /** Whether it only gives structure to the code around it: a brace, a label, or a variable without a value. */
+    /** Whether this unit only gives structure to the code around it: a brace, a label, or a variable without a value. */
     public boolean isStructural() {
         return is(Kind.OPEN, Kind.CLOSE, Kind.LABEL, Kind.CONDITIONAL, Kind.DECLARATION)
                 || is(Kind.CONTROL) && words.size() == 1

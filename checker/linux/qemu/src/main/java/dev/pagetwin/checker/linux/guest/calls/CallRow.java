@@ -33,7 +33,6 @@ public record CallRow(
         CallType type,
         String manPage,
         Weight weight,
-
         Set<Flag> flags,
         String family,
         String nameInSignature,

@@ -55,6 +55,9 @@ final class Compiler {
     /** Directories in Debian's compiler packages that compiling C does not need. */
     private static final List<String> UNNEEDED = List.of("usr/share", "usr/sbin", "usr/games");
 
+    /** Matches the files of link-time optimisation, Python scripts, and the sanitizer libraries. */
+    private static final String UNNEEDED_FILES = "lto1|.*-lto-dump.*|.*\\.pyc?|lib(asan|hwasan|lsan|tsan|ubsan)[._].*";
+
     private Compiler() {}
 
     /** The cross compilers on PATH, and on arm64 the native one. */
@@ -146,8 +149,7 @@ final class Compiler {
             Directories.delete(root.resolve(directory));
         }
         for (Path file : Directories.files(root)) {
-            // Link-time optimisation, Python scripts and the sanitizer libraries are not needed either.
-            if (Directories.name(file).matches("lto1|.*-lto-dump.*|.*\\.pyc?|lib(asan|hwasan|lsan|tsan|ubsan)[._].*")) {
+            if (Directories.name(file).matches(UNNEEDED_FILES)) {
                 Files.delete(file);
             }
         }
@@ -155,8 +157,8 @@ final class Compiler {
         for (String tool : BINUTILS) {
             writeLauncher(root, root.resolve("usr/bin/" + TRIPLET + tool), "", tools.resolve(TRIPLET + tool));
         }
-        // gcc starts these programs itself, and -B makes it find their scripts. The option -wrapper would apply only to
-        // the first program of a pipeline.
+        // gcc itself starts cc1, collect2, as and ld, so they need launchers too. They go into the directory "start",
+        // where gcc looks for them because of its option -B below.
         Path start = Files.createDirectories(root.resolve("start"));
         for (Path file : Directories.files(root.resolve("usr"))) {
             String name = Directories.name(file).replace(TRIPLET, "");

@@ -145,8 +145,7 @@ final class HostTools {
     GuestProgram.Binary executor() {
         GuestProgram.Binary binary = executor;
         if (binary == null) {
-            // get() looks for a cached binary that the first compiler of this list has built. With an empty list it
-            // would take a binary from any compiler. So if PATH is ignored, the compiler is fetched first.
+            // If PATH is ignored, fetch the compiler first, so that only a binary of that compiler is reused.
             List<Path> installed = usesPath ? Compiler.installed(cache) : List.of(crossGcc());
             binary = GuestProgram.executor(cache).get(installed, this::crossGcc);
             executor = binary;
@@ -160,11 +159,12 @@ final class HostTools {
 
     /** Returns the QEMU plugin, from the cache if possible. Otherwise compiles it with the host's {@code cc}. */
     private GuestProgram.Binary plugin() {
-        // The lambda provides the compiler, and runs only if the plugin has to be compiled.
-        return GuestProgram.plugin(cache).get(HostPackages.findOnPath(List.of("cc")), () -> {
-            MissingPrograms.requireNone(HostPackages.missing(List.of("cc")));
-            return HostPackages.findOnPath(List.of("cc")).get(0);
-        });
+        return GuestProgram.plugin(cache).get(HostPackages.findOnPath(List.of("cc")), HostTools::hostCompiler);
+    }
+
+    private static Path hostCompiler() {
+        MissingPrograms.requireNone(HostPackages.missing(List.of("cc")));
+        return HostPackages.findOnPath(List.of("cc")).get(0);
     }
 
     /**

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  */
 public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru, boolean hardwareKasan) {
     private static final MemoryOptions NONE =
-            new MemoryOptions(/* initOnAlloc= */ false, 0, /* mglru= */ false, /* hardwareKasan= */ false);
+            new MemoryOptions(/* initOnAlloc= */ false, /* cmaMegabytes= */ 0, /* mglru= */ false, /* hardwareKasan= */ false);
 
     /**
      * Makes the boot print KERN_INFO messages, in which the kernel says what it has turned on. The sysctl lowers the
@@ -77,7 +77,7 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
         return guest.parameters().contains(VERBOSE_BOOT);
     }
 
-    /** Asks such a guest, in its initial state, which options are on. Returns a phrase for each option. */
+    /** Asks a guest that has just booted with {@link #parameters} which options are on, in a phrase for each. */
     public static List<String> inForce(Vm vm) {
         return inForce(
                 vm.bootTrace().console(),
@@ -88,11 +88,12 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
     static List<String> inForce(String bootLog, String lruGen, String swaps) {
         Matcher cma = CMA_MESSAGE.matcher(bootLog);
         Matcher kasan = KASAN_MESSAGE.matcher(bootLog);
-        // Bit 0 of lru_gen/enabled is the main switch, so MGLRU is on if the last hex digit is odd.
+        // Bit 0 of lru_gen/enabled is the main switch, so MGLRU is on if the last hex digit is odd, as in 0x0007.
+        boolean usesMglru = lruGen.strip().matches("0x\\p{XDigit}*[13579bdf]");
         return List.of(
                 bootLog.contains("heap alloc:on") ? "init_on_alloc" : "no init_on_alloc",
                 cma.find() ? cma.group(1) + " MB of CMA" : "no CMA",
-                lruGen.strip().matches("0x\\p{XDigit}*[13579bdf]") ? "MGLRU" : "no MGLRU by default",
+                usesMglru ? "MGLRU" : "no MGLRU by default",
                 swaps.contains("/zram") ? "swap on zram" : "no zram",
                 kasan.find() ? "KASAN with hardware tags (" + kasan.group(1) + ")" : "no KASAN with hardware tags");
     }

@@ -20,17 +20,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * plugin, which watches the kernel from outside. Most are looked up by the number of a call. Calls count from 1, and
  * call 0 is the program's setup.
  *
- * <p>A program can pause between steps (see {@link Vm#runTo}). The trace of its continuation starts with a copy of the
+ * <p>A program can pause between calls (see {@link Vm#runTo}). The trace of its continuation starts with a copy of the
  * results so far. Methods that say "since the last pause" cover only the new part.
  */
 public final class Trace {
-    /** See {@link #firstInterruptDelay}. */
+    /** The {@link #firstInterruptDelay} of a call during which no interrupt was taken. */
     public static final int NO_INTERRUPT = -1;
 
     /** How a request ended. After a stall or a panic the guest must be reset or restored. */
     public enum End {
         DONE,
-        /** The program has paused between two steps, and can be continued. */
+        /** The program has paused between two calls, and can be continued. */
         PAUSED,
         /** A process of the program ended before its time; see {@link Trace#waitStatus()}. */
         DIED,
@@ -183,9 +183,9 @@ public final class Trace {
     }
 
     /**
-     * Returns when a CPU first took an interrupt during a profiled call, in instructions from the start of the call, or
-     * {@link #NO_INTERRUPT}. The recording of interrupts and of preemption points stops when the call reports what it
-     * has read from a page, or when a racing call begins.
+     * Returns the instructions from the start of a call to its first interrupt, or {@link #NO_INTERRUPT}. Like
+     * preemption points, interrupts are recorded only with profiling, and only until the call reports what it has read
+     * from a page or a racing call begins.
      */
     public int firstInterruptDelay(int call) {
         return contents.firstInterrupts.getOrDefault(call, NO_INTERRUPT);
@@ -216,7 +216,7 @@ public final class Trace {
         return contents.skippedStates;
     }
 
-    // Coverage. Instructions are numbered as by instruction(long).
+    // Coverage.
 
     /** The kernel instructions that ran. */
     public BitSet coverage() {
