@@ -209,10 +209,10 @@ public final class KernelBoot {
      * If the guest was booted with special memory options, asks the guest which options are in force, and notes them.
      */
     private static void reportMemoryOptions(VmConfig vm, Runner runner, KernelSummary summary) {
-        if (MemoryOptions.anyIn(vm)) {
+        if (MemoryOptions.areUsedBy(vm)) {
             // Go to the state after the boot, with the default setup.
             runner.reset(Call.of(CallType.SETUP));
-            summary.note(Topic.GUEST, String.join(", ", MemoryOptions.inForce(runner.vm())));
+            summary.note(Topic.GUEST, String.join(", ", MemoryOptions.describeActiveOptions(runner.vm())));
         }
     }
 }

@@ -68,8 +68,8 @@ final class Bubblewrap {
 
     static Apt.Fetched fetch(Apt apt, Path directory) {
         return apt.install(List.of("bubblewrap"), directory, (root, to) -> {
-            new BundledPrograms(root).take(List.of("usr/bin/" + PROGRAM), to);
-            BundledPrograms.launcher(to, PROGRAM, "");
+            new BundledPrograms(root).copyWithLibraries(List.of("usr/bin/" + PROGRAM), to);
+            BundledPrograms.writeLauncher(to, PROGRAM, "");
         });
     }
 }

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  */
 record BundledPrograms(Path root) {
     /** A resolved library in the dynamic loader's listing. */
-    private static final Pattern FOUND = Pattern.compile("\\S+ => (.+) \\(0x[0-9a-f]+\\)");
+    private static final Pattern RESOLVED_LIBRARY = Pattern.compile("\\S+ => (.+) \\(0x[0-9a-f]+\\)");
 
     /** The bundled dynamic loader. */
     Path loader() {
@@ -44,14 +44,14 @@ record BundledPrograms(Path root) {
                         loader().toString(), "--list", "--library-path", libraries, root + "/" + program)
                 .run(root, Duration.ofMinutes(1))
                 .orThrow(program + ": does not load, ");
-        return FOUND.matcher(listing)
+        return RESOLVED_LIBRARY.matcher(listing)
                 .results()
                 .map(match -> Path.of(String.valueOf(match.group(1))))
                 .toList();
     }
 
     /** Copies programs to {@code bin} and their libraries to {@code lib}. */
-    void take(List<String> programs, Path to) throws IOException {
+    void copyWithLibraries(List<String> programs, Path to) throws IOException {
         Files.createDirectories(to.resolve("bin"));
         Files.createDirectories(to.resolve("lib"));
         copy(loader(), to.resolve("lib/ld.so"));
@@ -68,9 +68,9 @@ record BundledPrograms(Path root) {
         Files.copy(from.toRealPath(), to, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
     }
 
-    /** Writes the script that starts a program which {@link #take} has copied. {@code $here} is its directory. */
-    static void launcher(Path directory, String program, String options) throws IOException {
-        script(
+    /** Writes the script that starts a program which {@link #copyWithLibraries} has copied. {@code $here} is its directory. */
+    static void writeLauncher(Path directory, String program, String options) throws IOException {
+        writeScript(
                 directory.resolve(program),
                 "here=\"${0%/*}\"",
                 "exec \"$here/lib/ld.so\" --library-path \"$here/lib\" \"$here/bin/" + program + "\"" + options
@@ -78,7 +78,7 @@ record BundledPrograms(Path root) {
     }
 
     /** Writes a wrapper script. It should use {@code exec}, so that the program keeps the script's PID. */
-    static void script(Path file, String... lines) throws IOException {
+    static void writeScript(Path file, String... lines) throws IOException {
         Files.writeString(file, "#!/bin/sh\n" + String.join("\n", lines) + "\n");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
     }

@@ -23,7 +23,7 @@ import java.util.StringJoiner;
 final class Compiler {
     private static final Duration LIMIT = Duration.ofMinutes(5);
     /** gcc's options for an executable without a C library. */
-    static final List<String> OPTIONS =
+    static final List<String> FREESTANDING_OPTIONS =
             List.of("-O2", "-static", "-nostdlib", "-ffreestanding", "-fno-stack-protector", "-mgeneral-regs-only");
 
     /**
@@ -31,7 +31,7 @@ final class Compiler {
      * executor (the program that runs in the guest), and reading coverage. {@code $0} is the tools' prefix, {@code $1}
      * the kernel's flags, and {@code $2} the executor's options.
      */
-    private static final String TRIAL = """
+    private static final String TRIAL_SCRIPT = """
             echo 'void _start(void) { asm(".arch armv8.5-a+memtag; ldg x0, [x0]"); }' >trial.c
             echo nop >other.S
             "$0"gcc $2 -o executor trial.c
@@ -53,7 +53,7 @@ final class Compiler {
             List.of("ar", "as", "ld", "nm", "objcopy", "objdump", "readelf", "strip", "addr2line");
 
     /** Directories in Debian's compiler packages that compiling C does not need. */
-    private static final List<String> UNNEEDED = List.of("usr/share", "usr/sbin", "usr/games");
+    private static final List<String> UNNEEDED_DIRECTORIES = List.of("usr/share", "usr/sbin", "usr/games");
 
     /** Matches the files of link-time optimisation, Python scripts, and the sanitizer libraries. */
     private static final String UNNEEDED_FILES = "lto1|.*-lto-dump.*|.*\\.pyc?|lib(asan|hwasan|lsan|tsan|ubsan)[._].*";
@@ -100,7 +100,7 @@ final class Compiler {
     static Toolchain trial(Path gcc, Sandbox sandbox, Path scratch) {
         String prefix = gcc.toString().replaceFirst("gcc$", "");
         Directories.withTemporary(scratch, directory -> {
-            List<String> command = List.of("sh", "-ec", TRIAL, prefix, Toolchain.FLAGS, String.join(" ", OPTIONS));
+            List<String> command = List.of("sh", "-ec", TRIAL_SCRIPT, prefix, Toolchain.FLAGS, String.join(" ", FREESTANDING_OPTIONS));
             new Subprocess(sandbox.writing(directory).wrap(command))
                     .in(directory)
                     .run(scratch, LIMIT)
@@ -145,7 +145,7 @@ final class Compiler {
 
     /** Deletes what compiling C does not need from the unpacked packages, and writes a launcher for each tool. */
     private static void pruneAndWrap(Path root) throws IOException {
-        for (String directory : UNNEEDED) {
+        for (String directory : UNNEEDED_DIRECTORIES) {
             Directories.delete(root.resolve(directory));
         }
         for (Path file : Directories.files(root)) {
@@ -175,7 +175,7 @@ final class Compiler {
 
     /** Writes a script that runs a program with the bundled libraries, wherever the cache is moved. */
     private static void writeLauncher(Path root, Path program, String options, Path script) throws IOException {
-        BundledPrograms.script(
+        BundledPrograms.writeScript(
                 script,
                 "root=\"${0%/*}/..\"",
                 "loader=\"$root/" + root.relativize(new BundledPrograms(root).loader()) + "\"",

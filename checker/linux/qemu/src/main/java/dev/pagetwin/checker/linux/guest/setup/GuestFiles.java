@@ -24,9 +24,9 @@ record GuestFiles(KernelCache cache) {
 
     private static final String UUID = "70616765-7477-496e-8000-000000000001";
     /** Options of mke2fs that make its output reproducible. */
-    private static final String IDENTITY = "-q -F -U " + UUID + " -E root_owner=0:0,hash_seed=" + UUID;
+    private static final String REPRODUCIBLE_OPTIONS = "-q -F -U " + UUID + " -E root_owner=0:0,hash_seed=" + UUID;
 
-    /** With the features that {@link #workDisk} selects, all metadata is at the start of the image. */
+    /** With the features that {@link #archiveWithWorkDisk} selects, all metadata is at the start of the image. */
     private static final int WORK_DISK_METADATA_BYTES = 1 << 20;
 
     /**
@@ -72,7 +72,7 @@ record GuestFiles(KernelCache cache) {
     }
 
     /** Starts an archive with the disk for a user's program. Without mke2fs it has none, and the guest uses a tmpfs. */
-    Cpio workDisk() {
+    Cpio archiveWithWorkDisk() {
         Cpio archive = new Cpio();
         String arguments =
                 "-t ext4 -O none,extent,filetype,large_file,flex_bg,sparse_super2 -b 4096 -I 256 -N 2048 -m 0 disk "
@@ -96,7 +96,7 @@ record GuestFiles(KernelCache cache) {
     /** Runs mke2fs, and returns the image. A fixed time, UUID and hash seed give the same bytes every time. */
     private static Path makeFileSystem(String image, String arguments, Path mke2fs, Path work) {
         List<String> command = new ArrayList<>(List.of(mke2fs.toString()));
-        command.addAll(List.of((IDENTITY + " " + arguments).split(" ")));
+        command.addAll(List.of((REPRODUCIBLE_OPTIONS + " " + arguments).split(" ")));
         new Subprocess(command)
                 .with("E2FSPROGS_FAKE_TIME", "1700000000")
                 .in(work)

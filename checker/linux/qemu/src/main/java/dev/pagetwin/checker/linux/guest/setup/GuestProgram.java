@@ -23,7 +23,7 @@ record GuestProgram(KernelCache cache, CSources sources, List<String> options) {
     record Binary(Path file, String compiler) {}
 
     static GuestProgram executor(KernelCache cache) {
-        return new GuestProgram(cache, CSources.EXECUTOR, Compiler.OPTIONS);
+        return new GuestProgram(cache, CSources.EXECUTOR, Compiler.FREESTANDING_OPTIONS);
     }
 
     static GuestProgram plugin(KernelCache cache) {
@@ -38,24 +38,24 @@ record GuestProgram(KernelCache cache, CSources sources, List<String> options) {
      * @param working provides a compiler that works, which may take a trial or a download
      * @throws SetupException if there is no compiler, or it fails
      */
-    Binary get(List<Path> installed, Supplier<Path> working) {
-        Optional<Path> cached = installed.isEmpty() ? anyBuild() : buildBy(installed.get(0));
+    Binary cachedOrCompiled(List<Path> installed, Supplier<Path> working) {
+        Optional<Path> cached = installed.isEmpty() ? anyCachedBuild() : cachedBuildBy(installed.get(0));
         if (cached.isPresent()) {
             return binaryIn(cached.get());
         }
         Path compiler = working.get();
-        return binaryIn(buildBy(compiler).orElseGet(() -> compile(compiler)));
+        return binaryIn(cachedBuildBy(compiler).orElseGet(() -> compile(compiler)));
     }
 
     /** Returns the directory of an intact build by any compiler. */
-    Optional<Path> anyBuild() {
+    Optional<Path> anyCachedBuild() {
         String prefix = namePrefix();
         return Directories.directories(cache.guestDirectory()).stream()
                 .filter(directory -> Directories.name(directory).startsWith(prefix) && Checksums.intact(directory))
                 .findFirst();
     }
 
-    private Optional<Path> buildBy(Path compiler) {
+    private Optional<Path> cachedBuildBy(Path compiler) {
         try {
             return Optional.of(directoryFor(Compiler.version(compiler, cache.scratch())))
                     .filter(Checksums::intact);

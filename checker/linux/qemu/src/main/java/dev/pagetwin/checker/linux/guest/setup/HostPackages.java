@@ -43,7 +43,7 @@ public final class HostPackages {
     /** One line that names the programs, and the command that installs them all. */
     static String advice(List<String> programs) {
         String names = String.join(", ", programs)
-                .replace(Qemu.PROGRAM, Qemu.PROGRAM + " (" + Qemu.OLDEST + " or newer, with plugins)");
+                .replace(Qemu.PROGRAM, Qemu.PROGRAM + " (" + Qemu.OLDEST_MAJOR_VERSION + " or newer, with plugins)");
         String install = Apt.isAvailable()
                 ? "apt-get install " + packages(programs, DEBIAN)
                 : "dnf install " + packages(programs, FEDORA) + " (Fedora) or pacman -S " + packages(programs, ARCH)

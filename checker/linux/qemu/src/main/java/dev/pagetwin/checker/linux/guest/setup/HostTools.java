@@ -110,7 +110,7 @@ final class HostTools {
     /** Tests the user's QEMU. If it works, a link in the cache makes later runs use it too. */
     void adoptQemu(Path qemu) {
         tryQemu(qemu.toAbsolutePath(), plugin());
-        Qemu.use(qemu.toAbsolutePath(), cache.qemuDirectory());
+        Qemu.linkIntoCache(qemu.toAbsolutePath(), cache.qemuDirectory());
     }
 
     /** The trial of a QEMU program: checks that it runs the plugin in the sandbox, and throws if it does not. */
@@ -136,7 +136,7 @@ final class HostTools {
                     Compiler.onPath(),
                     gcc -> Compiler.trial(gcc, sandboxFor(gcc, directory), cache.scratch()),
                     () -> Compiler.fetch(downloads.hostApt(), directory));
-            toolchain = llvm == null ? gnu : llvm.addTo(gnu, cache.scratch());
+            toolchain = llvm == null ? gnu : llvm.combinedWith(gnu, cache.scratch());
         }
         return toolchain;
     }
@@ -147,7 +147,7 @@ final class HostTools {
         if (binary == null) {
             // If PATH is ignored, fetch the compiler first, so that only a binary of that compiler is reused.
             List<Path> installed = usesPath ? Compiler.installed(cache) : List.of(crossGcc());
-            binary = GuestProgram.executor(cache).get(installed, this::crossGcc);
+            binary = GuestProgram.executor(cache).cachedOrCompiled(installed, this::crossGcc);
             executor = binary;
         }
         return binary;
@@ -159,7 +159,7 @@ final class HostTools {
 
     /** Returns the QEMU plugin, from the cache if possible. Otherwise compiles it with the host's {@code cc}. */
     private GuestProgram.Binary plugin() {
-        return GuestProgram.plugin(cache).get(HostPackages.findOnPath(List.of("cc")), HostTools::hostCompiler);
+        return GuestProgram.plugin(cache).cachedOrCompiled(HostPackages.findOnPath(List.of("cc")), HostTools::hostCompiler);
     }
 
     private static Path hostCompiler() {

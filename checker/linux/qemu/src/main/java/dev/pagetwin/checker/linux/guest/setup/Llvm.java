@@ -71,7 +71,7 @@ public record Llvm(String variable, Path clang, Path lld) {
      * Returns a toolchain that builds kernels with these tools, or throws {@link SetupException} if they do not work in
      * its sandbox.
      */
-    Toolchain addTo(Toolchain gnu, Path scratch) {
+    Toolchain combinedWith(Toolchain gnu, Path scratch) {
         Sandbox sandbox = gnu.sandbox().running(clang).running(lld);
         Directories.withTemporary(scratch, directory -> {
             List<String> command = List.of("sh", "-ec", TRIAL, clang.toString(), lld.toString());

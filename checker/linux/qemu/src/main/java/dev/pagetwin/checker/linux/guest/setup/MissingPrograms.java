@@ -35,7 +35,7 @@ record MissingPrograms(KernelCache cache, HostTools tools) {
             }
         }
         // The host's C compiler is needed only if the cache has no binary of the plugin.
-        if (GuestProgram.plugin(cache).anyBuild().isEmpty()) {
+        if (GuestProgram.plugin(cache).anyCachedBuild().isEmpty()) {
             missing.addAll(HostPackages.missing(List.of("cc")));
         }
         return missing;

@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 /** Provides the QEMU executable: Debian's, or one that the user names. */
 final class Qemu {
     /** The oldest usable major version. Older ones stored one tag byte per page. */
-    static final int OLDEST = QemuVersion.OLDEST.major();
+    static final int OLDEST_MAJOR_VERSION = QemuVersion.OLDEST.major();
 
     private static final Pattern VERSION = Pattern.compile("version (\\d+)(\\.\\d+)*");
     static final String PROGRAM = "qemu-system-aarch64";
@@ -32,7 +32,7 @@ final class Qemu {
      * The code of a tiny test image: first the hypercall, the instruction by which a guest calls pagetwin's QEMU
      * plugin. It makes the plugin locate the registers and the memory. Then PSCI's SYSTEM_OFF ends QEMU.
      */
-    private static final List<Integer> TRIAL = List.of(
+    private static final List<Integer> TRIAL_INSTRUCTIONS = List.of(
             Protocol.HYPERCALL,
             0x52800100 /* mov w0, 8 */,
             0x72b08000 /* movk w0, 0x8400, lsl 16 */,
@@ -48,8 +48,8 @@ final class Qemu {
             throw new SetupException(program + ": found no version of QEMU, " + result.errorLine());
         }
         String version = matcher.group().replaceFirst("version ", "");
-        if (QemuVersion.parse(version).major() < OLDEST) {
-            throw new SetupException(program + ": found QEMU " + version + ", expected " + OLDEST
+        if (QemuVersion.parse(version).major() < OLDEST_MAJOR_VERSION) {
+            throw new SetupException(program + ": found QEMU " + version + ", expected " + OLDEST_MAJOR_VERSION
                     + " or newer: older versions store one tag byte per page instead of one tag per granule");
         }
         // Only a build with plugin support has this log item.
@@ -76,8 +76,8 @@ final class Qemu {
     static void trial(VmHost host, Path scratch) throws IOException {
         VmConfig vm = new VmConfig(host, scratch.resolve(TRIAL_IMAGE), scratch.resolve("initramfs"), TRIAL_MEGABYTES);
         Files.write(vm.initramfs(), new byte[Integer.BYTES]);
-        ByteBuffer code = ByteBuffer.allocate(TRIAL.size() * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        TRIAL.forEach(code::putInt);
+        ByteBuffer code = ByteBuffer.allocate(TRIAL_INSTRUCTIONS.size() * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        TRIAL_INSTRUCTIONS.forEach(code::putInt);
         Files.write(vm.image(), code.array());
         // The plugin reads from stdin when it starts, and zeros are valid input. It prints its coverage when QEMU ends.
         List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" </dev/zero", "sh"));
@@ -91,17 +91,17 @@ final class Qemu {
     }
 
     /** Makes the user's QEMU the cached one. */
-    static void use(Path program, Path directory) {
+    static void linkIntoCache(Path program, Path directory) {
         Directories.replaceAtomically(directory, to -> Files.createSymbolicLink(to.resolve(PROGRAM), program));
     }
 
     /** Downloads Debian's QEMU with its libraries, and xz for decompressing modules. */
     static Apt.Fetched fetch(Apt apt, Path directory) {
         return apt.install(List.of("qemu-system-arm", "xz-utils"), directory, (root, to) -> {
-            new BundledPrograms(root).take(List.of("usr/bin/" + PROGRAM, "usr/bin/xz"), to);
+            new BundledPrograms(root).copyWithLibraries(List.of("usr/bin/" + PROGRAM, "usr/bin/xz"), to);
             BundledPrograms.copyAll(root.resolve("usr/share/qemu"), to.resolve("share"));
-            BundledPrograms.launcher(to, PROGRAM, " -L \"$here/share\"");
-            BundledPrograms.launcher(to, "xz", "");
+            BundledPrograms.writeLauncher(to, PROGRAM, " -L \"$here/share\"");
+            BundledPrograms.writeLauncher(to, "xz", "");
         });
     }
 }

@@ -123,7 +123,7 @@ public final class Setup {
         return withLock(() -> {
             // The executor must be compiled only if the cache has no binary of it from any compiler.
             boolean mustCompileExecutor =
-                    GuestProgram.executor(cache).anyBuild().isEmpty();
+                    GuestProgram.executor(cache).anyCachedBuild().isEmpty();
             MissingPrograms.requireNone(missingPrograms.forGuests(mustCompileExecutor));
             if (BuiltKernel.isGivenAsPaths(kernel)) {
                 KernelImage own =
@@ -178,7 +178,7 @@ public final class Setup {
      * @throws SetupException if mke2fs fails
      */
     public Cpio programArchive() {
-        return withLock(new GuestFiles(cache)::workDisk);
+        return withLock(new GuestFiles(cache)::archiveWithWorkDisk);
     }
 
     /**

@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 /**
  * The memory options that a kernel's config turns on by default: init_on_alloc, CMA, MGLRU and KASAN with hardware
  * tags. Guests normally boot with these off. For a kernel that pagetwin has built with them, {@link #parameters} keeps
- * them on, and {@link #inForce} checks what the booted kernel really uses.
+ * them on, and {@link #describeActiveOptions} checks what the booted kernel really uses.
  *
  * @param cmaMegabytes the size of the CMA area; 0 if there is none
  */
@@ -39,7 +39,7 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
      * Enlarges the CMA area to the size of its node's other memory. The page allocator takes from CMA first only while
      * that has most of the free pages.
      */
-    public MemoryOptions beside(int otherMegabytes) {
+    public MemoryOptions withCmaAtLeast(int otherMegabytes) {
         int enlarged = cmaMegabytes == 0 ? 0 : Math.max(cmaMegabytes, otherMegabytes);
         return new MemoryOptions(initOnAlloc, enlarged, mglru, hardwareKasan);
     }
@@ -73,19 +73,19 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
     }
 
     /** Whether a guest boots with any of these options. */
-    public static boolean anyIn(VmConfig guest) {
+    public static boolean areUsedBy(VmConfig guest) {
         return guest.parameters().contains(VERBOSE_BOOT);
     }
 
     /** Asks a guest that has just booted with {@link #parameters} which options are on, in a phrase for each. */
-    public static List<String> inForce(Vm vm) {
-        return inForce(
+    public static List<String> describeActiveOptions(Vm vm) {
+        return describeActiveOptions(
                 vm.bootTrace().console(),
                 vm.read("/sys/kernel/mm/lru_gen/enabled").text(),
                 vm.read("/proc/swaps").text());
     }
 
-    static List<String> inForce(String bootLog, String lruGen, String swaps) {
+    static List<String> describeActiveOptions(String bootLog, String lruGen, String swaps) {
         Matcher cma = CMA_MESSAGE.matcher(bootLog);
         Matcher kasan = KASAN_MESSAGE.matcher(bootLog);
         // Bit 0 of lru_gen/enabled is the main switch, so MGLRU is on if the last hex digit is odd, as in 0x0007.

@@ -10,7 +10,7 @@ public record Setting(String path, String value) {
     /** The punctuation allowed in a setting, which is safe between quotes in C and in a shell. */
     private static final String PUNCTUATION = "_./=+,:@~^!-";
 
-    private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9 " + PUNCTUATION + "]*");
+    private static final Pattern SAFE_CHARACTERS = Pattern.compile("[A-Za-z0-9 " + PUNCTUATION + "]*");
     /** A path below /sys, /proc/sys or /cgroup/programs, without spaces and without the components "." and "..". */
     private static final Pattern PATH = Pattern.compile("((/proc)?/sys|/cgroup/programs)(/(?!\\.\\.?(/|$))[^/ ]+)+");
 
@@ -19,7 +19,7 @@ public record Setting(String path, String value) {
      * specification and the counterexamples rely on their values. Several have more than one path, so only the end of a
      * path is matched.
      */
-    private static final Pattern RESERVED = Pattern.compile(".*/("
+    private static final Pattern RESERVED_PATH = Pattern.compile(".*/("
             + String.join(
                     "|",
                     "khugepaged/scan_sleep_millisecs",
@@ -49,7 +49,7 @@ public record Setting(String path, String value) {
 
     private static Setting parse(String text) {
         String[] parts = text.split("=", 2);
-        if (parts.length < 2 || !PLAIN.matcher(text).matches()) {
+        if (parts.length < 2 || !SAFE_CHARACTERS.matcher(text).matches()) {
             throw refused(text, "expected PATH=VALUE of letters, digits, spaces and " + PUNCTUATION);
         }
         Setting setting = new Setting(parts[0], parts[1]);
@@ -63,7 +63,7 @@ public record Setting(String path, String value) {
         if (!PATH.matcher(setting.path).matches()) {
             throw refused(text, "expected a plain path below /sys or /proc/sys, or /cgroup/programs");
         }
-        if (RESERVED.matcher(setting.path).matches()) {
+        if (RESERVED_PATH.matcher(setting.path).matches()) {
             throw refused(text, "pagetwin's programs set this file themselves, so the value would not hold");
         }
         return setting;

@@ -32,7 +32,7 @@ final class BuiltKernelVm {
         int megabytes = nodeMegabytes(config, build.image().toFile().length());
         // The boot options for memory that this config asks for. If they include a CMA area, beside() makes that area
         // as large as the other memory of its node.
-        MemoryOptions memory = MemoryOptions.of(config).beside(megabytes);
+        MemoryOptions memory = MemoryOptions.of(config).withCmaAtLeast(megabytes);
         // KASAN's quarantine keeps freed slab objects, which would count as leaked. So turn slab debugging off.
         String slabParameter = hasSoftwareKasan(config) ? "slub_debug=- " : "";
         VmConfig vm = target.setup().vm(image, megabytes + memory.cmaMegabytes());

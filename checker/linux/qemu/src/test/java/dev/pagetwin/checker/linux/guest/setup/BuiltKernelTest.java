@@ -53,7 +53,7 @@ class BuiltKernelTest {
 
     private KernelImage at(List<Path> paths, @Nullable Path modules) throws IOException {
         Files.createDirectories(directory.resolve("cache/qemu"));
-        BundledPrograms.script(directory.resolve("cache/qemu/xz"), "exit 1");
+        BundledPrograms.writeScript(directory.resolve("cache/qemu/xz"), "exit 1");
         return new BuiltKernel(KernelCache.at(directory.resolve("cache"))).at(paths, modules);
     }
 

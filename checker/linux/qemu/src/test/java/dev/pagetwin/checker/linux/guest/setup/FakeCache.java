@@ -46,7 +46,7 @@ public final class FakeCache {
         stub(GuestProgram.plugin(cache), HostPackages.findOnPath(List.of("cc")));
         stub(GuestProgram.executor(cache), Compiler.installed(cache));
         Path qemu = Files.createDirectories(cache.qemuDirectory()).resolve(Qemu.PROGRAM);
-        BundledPrograms.script(
+        BundledPrograms.writeScript(
                 qemu,
                 "case $* in --version | -d* | *" + Qemu.TRIAL_IMAGE + "*) echo version 10.0 plugin; exit; esac",
                 String.join("\n", boot));

@@ -133,22 +133,22 @@ class FetchTest {
     @Test
     void rejectsAnOldQemuByItsVersion() throws IOException {
         Path old = directory.resolve("qemu");
-        BundledPrograms.script(old, "echo QEMU emulator version 7.2.22 '(Debian)'");
+        BundledPrograms.writeScript(old, "echo QEMU emulator version 7.2.22 '(Debian)'");
         assertThatThrownBy(() -> Qemu.version(old, directory))
                 .isInstanceOf(SetupException.class)
                 .hasMessageStartingWith(old + ": found QEMU 7.2.22, expected 10 or newer");
-        BundledPrograms.script(old, "echo QEMU emulator version 10.0.13");
+        BundledPrograms.writeScript(old, "echo QEMU emulator version 10.0.13");
         assertThatThrownBy(() -> Qemu.version(old, directory)).hasMessageContaining("no plugin support");
-        BundledPrograms.script(old, "echo QEMU emulator version 10.0.13", "echo plugin");
+        BundledPrograms.writeScript(old, "echo QEMU emulator version 10.0.13", "echo plugin");
         assertThat(Qemu.version(old, directory)).isEqualTo("10.0.13");
-        BundledPrograms.script(old, "echo something else");
+        BundledPrograms.writeScript(old, "echo something else");
         assertThatThrownBy(() -> Qemu.version(old, directory)).hasMessageContaining("found no version of QEMU");
     }
 
     @Test
     void killsAProgramThatTimesOut() throws IOException {
         Path slow = directory.resolve("slow");
-        BundledPrograms.script(slow, "exec sleep 60");
+        BundledPrograms.writeScript(slow, "exec sleep 60");
         assertThatThrownBy(() -> new Subprocess(slow.toString()).run(directory, Duration.ofMillis(200)))
                 .isInstanceOf(SetupException.class)
                 .hasMessageContaining("timed out after");

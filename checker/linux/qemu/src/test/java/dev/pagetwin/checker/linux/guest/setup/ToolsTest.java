@@ -50,7 +50,7 @@ class ToolsTest {
 
     private static Path script(Path file, String... lines) throws IOException {
         Files.createDirectories(file.getParent());
-        BundledPrograms.script(file, lines);
+        BundledPrograms.writeScript(file, lines);
         return file;
     }
 
@@ -199,7 +199,7 @@ class ToolsTest {
     }
 
     private static GuestProgram.Binary build(GuestProgram program, Path compiler) {
-        return program.get(List.of(compiler), () -> compiler);
+        return program.cachedOrCompiled(List.of(compiler), () -> compiler);
     }
 
     private Path fakeCompiler(String version) throws IOException {
@@ -217,7 +217,7 @@ class ToolsTest {
             assertThat(old.file()).hasContent("12");
             assertThat(upgraded.file()).hasContent("14");
             assertThat(upgraded.compiler()).isEqualTo("gcc 14, ld 2");
-            assertThat(program.get(List.of(fakeCompiler("12")), () -> Path.of("unused")))
+            assertThat(program.cachedOrCompiled(List.of(fakeCompiler("12")), () -> Path.of("unused")))
                     .isEqualTo(old);
         }
     }

@@ -8,14 +8,14 @@ import org.junit.jupiter.api.Test;
 class MemoryOptionsTest {
     @Test
     void theDefaultConfigNeedsNoParameter() {
-        assertThat(MemoryOptions.of(KernelConfig.enough()).beside(96).parameters(96))
+        assertThat(MemoryOptions.of(KernelConfig.enough()).withCmaAtLeast(96).parameters(96))
                 .isEmpty();
     }
 
     @Test
     void androidsOptionsAreOnWithCmaInTheFirstNode() {
         assertThat(MemoryOptions.of(KernelConfig.android())
-                        .beside(96)
+                        .withCmaAtLeast(96)
                         .parameters(192)
                         .split(" "))
                 .contains(
@@ -29,10 +29,10 @@ class MemoryOptionsTest {
     @Test
     void reportsWhatTheGuestSays() {
         String log = "cma: Reserved 32 MiB\nheap alloc:on\nkasan: ready (hw-tags, mode=async)";
-        assertThat(MemoryOptions.inForce(log, "0x0003\n", "/dev/zram0"))
+        assertThat(MemoryOptions.describeActiveOptions(log, "0x0003\n", "/dev/zram0"))
                 .containsExactly(
                         "init_on_alloc", "32 MB of CMA", "MGLRU", "swap on zram", "KASAN with hardware tags (async)");
-        assertThat(MemoryOptions.inForce("heap alloc:off", "0x0002\n", "/dev/ram0"))
+        assertThat(MemoryOptions.describeActiveOptions("heap alloc:off", "0x0002\n", "/dev/ram0"))
                 .allMatch(phrase -> phrase.startsWith("no "));
     }
 }
