@@ -82,7 +82,7 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
         return kind == Kind.STATEMENT && String.join(" ", words).matches("(\\( void \\) (\\w+|\\( \\w+ \\)) )?;");
     }
 
-    /** Whether this unit only gives structure to the code around it: a brace, a label, or a variable without a value. */
+    /** Whether this unit has no code of its own, like a brace, a label, or a variable without a value. */
     public boolean isStructural() {
         return is(Kind.OPEN, Kind.CLOSE, Kind.LABEL, Kind.CONDITIONAL, Kind.DECLARATION)
                 || is(Kind.CONTROL) && words.size() == 1

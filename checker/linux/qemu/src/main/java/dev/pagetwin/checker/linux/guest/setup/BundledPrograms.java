@@ -68,7 +68,7 @@ record BundledPrograms(Path root) {
         Files.copy(from.toRealPath(), to, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
     }
 
-    /** Writes the script that starts a program which {@link #copyWithLibraries} has copied. {@code $here} is its directory. */
+    /** Writes the script that starts a program from {@link #copyWithLibraries}. {@code $here} is its directory. */
     static void writeLauncher(Path directory, String program, String options) throws IOException {
         writeScript(
                 directory.resolve(program),
