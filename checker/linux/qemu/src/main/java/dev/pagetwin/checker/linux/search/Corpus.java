@@ -3,8 +3,8 @@ package dev.pagetwin.checker.linux.search;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.Move;
-import dev.pagetwin.checker.linux.search.state.ValidStartStates;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.state.ValidStartStates;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
@@ -74,7 +74,8 @@ public final class Corpus {
     /**
      * Creates an empty corpus.
      *
-     * @param buildsIndex whether the search builds an {@link Index}, and so needs only the code that each call runs
+     * @param buildsIndex whether the search builds the index of a base kernel's functions, and so needs only the code
+     *     that each call runs
      */
     public Corpus(Kernels kernels, boolean buildsIndex) {
         this.kernels = kernels;

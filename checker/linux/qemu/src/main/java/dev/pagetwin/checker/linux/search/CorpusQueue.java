@@ -22,8 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>It takes the most promising of all transitions, as rated by {@link #penalty}.
- *   <li>It finds the {@link Group} that has had the fewest turns, and takes the most promising transition of that
- *       group. Without this, a hunk of the patch that most calls run would crowd out a hunk that few calls run.
+ *   <li>It finds the {@link TransitionGroup} that has had the fewest turns, and takes the most promising transition of
+ *       that group. Without this, a hunk of the patch that most calls run would crowd out a hunk that few calls run.
  * </ol>
  */
 public final class CorpusQueue {
@@ -46,33 +46,18 @@ public final class CorpusQueue {
      */
     public record Turn(Transition transition, int earlierTurns) {}
 
-    /** Identifies transitions that have something in common. The groups get equal turns. */
-    private sealed interface Group {}
-
-    /** The transitions in which the unpatched kernel behaves otherwise. */
-    private record DiffersFromBase() implements Group {}
-
-    /** The transitions at one distance from the patch, in which both kernels behave alike. */
-    private record AtDistance(Distance distance) implements Group {}
-
-    /** The transitions that ran one piece of changed code, or took one side of a changed branch; see {@link Reach}. */
-    private record AtSite(int site) implements Group {}
-
-    /** The transitions that took exactly the same {@link Reach#path} through the patch. */
-    private record OnPath(Distance distance, int path) implements Group {}
-
     /** A transition of the corpus, with the groups that it belongs to and the number of turns that it has had. */
-    private static final class Item {
+    private static final class Candidate {
         final Corpus.NovelTransition novel;
-        final List<Group> groups;
+        final List<TransitionGroup> groups;
         /** The {@link Transition#complexity}, computed once. */
         final int complexity;
 
         int turns;
 
-        Item(Corpus.NovelTransition novel) {
+        Candidate(Corpus.NovelTransition novel) {
             this.novel = novel;
-            this.groups = groupsOf(novel);
+            this.groups = TransitionGroup.groupsOf(novel);
             this.complexity = novel.transition().complexity();
         }
 
@@ -87,16 +72,16 @@ public final class CorpusQueue {
 
     private final int maxTurns;
     /** The wanted transitions that have had fewer than {@link #maxTurns} turns. */
-    private final List<Item> items = new ArrayList<>();
+    private final List<Candidate> candidates = new ArrayList<>();
 
-    private final Map<Group, List<Item>> itemsByGroup = new LinkedHashMap<>();
-    private final Map<Group, Integer> turnsByGroup = new HashMap<>();
+    private final Map<TransitionGroup, List<Candidate>> candidatesByGroup = new LinkedHashMap<>();
+    private final Map<TransitionGroup, Integer> turnsByGroup = new HashMap<>();
     private final int[] turnsByCallType = new int[CallType.values().length];
 
     /** How many transitions of the corpus this queue has seen. */
     private int transitionsSeen;
 
-    /** Whether the next turn goes to the group with the fewest turns, and not to the best of all items. */
+    /** Whether the next turn goes to the group with the fewest turns, and not to the best of all candidates. */
     private boolean choosesByGroupNext;
 
     /**
@@ -168,22 +153,19 @@ public final class CorpusQueue {
     public long waitingCount() {
         queueNewTransitions();
         Distance limit = corpus.maxUsefulDistance();
-        return items.stream()
-                .filter(item -> item.turns == 0 && item.isWithin(limit))
+        return candidates.stream()
+                .filter(candidate -> candidate.turns == 0 && candidate.isWithin(limit))
                 .count();
     }
 
-    /**
-     * Gives a turn to the best candidate that satisfies {@code isAcceptable}. The candidates are all items, or one
-     * group. Returns null if no candidate satisfies it.
-     */
+    /** Gives a turn to the best acceptable candidate, chosen alternately from all and from one group. Null if none. */
     private @Nullable Turn takeTurn(Predicate<Transition> isAcceptable) {
         queueNewTransitions();
         Distance limit = corpus.maxUsefulDistance();
-        List<Item> candidates = choosesByGroupNext ? leastServedGroup(limit) : items;
+        List<Candidate> contenders = choosesByGroupNext ? leastServedGroup(limit) : candidates;
         choosesByGroupNext = !choosesByGroupNext;
-        Item best = candidates.stream()
-                .filter(item -> item.isWithin(limit) && isAcceptable.test(item.novel.transition()))
+        Candidate best = contenders.stream()
+                .filter(candidate -> candidate.isWithin(limit) && isAcceptable.test(candidate.novel.transition()))
                 .min(Comparator.comparingInt(this::penalty))
                 .orElse(null);
         if (best == null) {
@@ -196,13 +178,13 @@ public final class CorpusQueue {
 
     /**
      * Returns the members of the group that has had the fewest turns. A group counts only if its first member is within
-     * the distance {@code limit}. If no group counts, all items are returned.
+     * the distance {@code limit}. If no group counts, all candidates are returned.
      */
-    private List<Item> leastServedGroup(Distance limit) {
-        List<Item> leastServed = items;
+    private List<Candidate> leastServedGroup(Distance limit) {
+        List<Candidate> leastServed = candidates;
         int fewestTurns = Integer.MAX_VALUE;
-        for (Map.Entry<Group, List<Item>> group : itemsByGroup.entrySet()) {
-            List<Item> members = group.getValue();
+        for (Map.Entry<TransitionGroup, List<Candidate>> group : candidatesByGroup.entrySet()) {
+            List<Candidate> members = group.getValue();
             int turns = turnsByGroup.getOrDefault(group.getKey(), 0);
             if (turns < fewestTurns && !members.isEmpty() && members.get(0).isWithin(limit)) {
                 leastServed = members;
@@ -212,14 +194,14 @@ public final class CorpusQueue {
         return leastServed;
     }
 
-    /** Counts a turn for an item, its groups and its type of call. Removes the item after its last turn. */
-    private void countTurn(Item item) {
-        item.groups.forEach(group -> turnsByGroup.merge(group, 1, Integer::sum));
-        turnsByCallType[item.novel.transition().move().type().ordinal()]++;
-        item.turns++;
-        if (item.turns == maxTurns) {
-            items.remove(item);
-            item.groups.forEach(group -> membersOf(group).remove(item));
+    /** Counts a turn for a candidate, its groups and its type of call. Removes the candidate after its last turn. */
+    private void countTurn(Candidate candidate) {
+        candidate.groups.forEach(group -> turnsByGroup.merge(group, 1, Integer::sum));
+        turnsByCallType[candidate.novel.transition().move().type().ordinal()]++;
+        candidate.turns++;
+        if (candidate.turns == maxTurns) {
+            candidates.remove(candidate);
+            candidate.groups.forEach(group -> membersOf(group).remove(candidate));
         }
     }
 
@@ -230,49 +212,40 @@ public final class CorpusQueue {
         while (transitionsSeen < corpus.novelTransitions().size()) {
             Corpus.NovelTransition novel = corpus.novelTransitions().get(transitionsSeen++);
             if (wanted.test(novel.transition())) {
-                Item item = new Item(novel);
-                items.add(item);
-                item.groups.forEach(group -> membersOf(group).add(item));
+                Candidate candidate = new Candidate(novel);
+                candidates.add(candidate);
+                candidate.groups.forEach(group -> membersOf(group).add(candidate));
             }
         }
     }
 
-    private List<Item> membersOf(Group group) {
-        return itemsByGroup.computeIfAbsent(group, absent -> new ArrayList<>());
-    }
-
-    private static List<Group> groupsOf(Corpus.NovelTransition novel) {
-        Reach reach = novel.transition().reach();
-        List<Group> groups = new ArrayList<>();
-        groups.add(reach.differs() ? new DiffersFromBase() : new AtDistance(novel.distance()));
-        reach.sites().forEach(site -> groups.add(new AtSite(site)));
-        groups.add(new OnPath(novel.distance(), reach.path()));
-        return groups;
+    private List<Candidate> membersOf(TransitionGroup group) {
+        return candidatesByGroup.computeIfAbsent(group, absent -> new ArrayList<>());
     }
 
     /**
-     * Rates an item; the lowest penalty comes first. Apart from the constants above, each of these adds 1:
+     * Rates a candidate; the lowest penalty comes first. Apart from the constants above, each of these adds 1:
      *
      * <ul>
      *   <li>each point of the transition's {@link Corpus.NovelTransition#rank}, which is 0 for the most novel
      *       transitions;
-     *   <li>each turn that the item has had;
+     *   <li>each turn that the candidate has had;
      *   <li>each earlier call in its state, and every two non-default values of its start state;
      *   <li>each doubling of the cost of its program;
      *   <li>each doubling of the turns that its type of call has had.
      * </ul>
      */
-    private int penalty(Item item) {
-        Transition transition = item.novel.transition();
-        int penalty = PENALTY_PER_DISTANCE * item.novel.distance().ordinal();
-        penalty += item.novel.rank();
-        penalty += item.turns;
-        penalty += item.complexity / COMPLEXITY_PER_CALL;
+    private int penalty(Candidate candidate) {
+        Transition transition = candidate.novel.transition();
+        int penalty = PENALTY_PER_DISTANCE * candidate.novel.distance().ordinal();
+        penalty += candidate.novel.rank();
+        penalty += candidate.turns;
+        penalty += candidate.complexity / COMPLEXITY_PER_CALL;
         penalty += SearchBudget.costPenalty(transition.steps());
         penalty += bitLength(turnsByCallType[transition.move().type().ordinal()]);
         // An UNCHECKED program is less useful, since the specification does not judge its results. A transition of the
         // best rank is spared this penalty.
-        boolean hasBestRank = item.novel.rank() == 0;
+        boolean hasBestRank = candidate.novel.rank() == 0;
         if (!hasBestRank && transition.program().setup().has(Arg.UNCHECKED)) {
             penalty += PENALTY_IF_UNCHECKED;
         }

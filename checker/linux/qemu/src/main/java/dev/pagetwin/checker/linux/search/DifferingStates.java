@@ -43,7 +43,7 @@ public final class DifferingStates {
     private static final int PENALTY_PER_TURN = 4;
 
     /** This many non-default values in a start state add 1 to the penalty, since an unusual value may hide the harm. */
-    private static final int UNUSUAL_VALUES_PER_PENALTY = 4;
+    private static final int NON_DEFAULT_VALUES_PER_PENALTY = 4;
 
     /**
      * A state in which the kernels differ, and in which further calls are to be made.
@@ -81,7 +81,7 @@ public final class DifferingStates {
     private final PagingCheckQueue pagingChecks = new PagingCheckQueue();
     private final List<DifferingState> causes = new ArrayList<>();
 
-    /** For each difference, the moves that have turned it into another difference. */
+    /** For each list of {@link DifferingState#differing} properties, the moves that have changed that list. */
     private final Map<List<String>, Set<Move>> movesChangingDifference = new HashMap<>();
 
     /** The differing states in which at least one further call has been made and read back. */
@@ -105,8 +105,8 @@ public final class DifferingStates {
                     .computeIfAbsent(previousInChain.differing, absent -> new LinkedHashSet<>())
                     .add(state.lastMove());
         }
-        int calls = previousInChain == null ? 0 : previousInChain.callsInChain + 1;
-        if (calls >= MAX_CHAIN_CALLS) {
+        int callsInChain = previousInChain == null ? 0 : previousInChain.callsInChain + 1;
+        if (callsInChain >= MAX_CHAIN_CALLS) {
             pagingChecks.add(state, Rank.NEW_PAIR);
             return;
         }
@@ -117,9 +117,9 @@ public final class DifferingStates {
         }
         pagingChecks.add(state, rank);
         DifferingState candidate =
-                new DifferingState(state, difference.differing(), calls, /* isFirst= */ rank == Rank.NEW_DIFFERENCE);
-        enqueue(candidate, penalty(difference, rank, calls));
-        boolean startsChain = calls == 0;
+                new DifferingState(state, difference.differing(), callsInChain, /* isNewDifference= */ rank == Rank.NEW_DIFFERENCE);
+        enqueue(candidate, penalty(difference, rank, callsInChain));
+        boolean startsChain = callsInChain == 0;
         if (startsChain && (rank == Rank.NEW_DIFFERENCE || rank == Rank.NEW_FACT)) {
             causes.add(candidate);
         }
@@ -128,8 +128,8 @@ public final class DifferingStates {
     /** Returns the penalty with which a state enters the queue. */
     private static int penalty(PageDifference difference, Rank rank, int callsInChain) {
         int costPenalty = SearchBudget.costPenalty(difference.steps());
-        int unusualValuesPenalty = difference.after().start().nonDefaultValues().size() / UNUSUAL_VALUES_PER_PENALTY;
-        return PENALTY_PER_RANK * rank.ordinal() + callsInChain + costPenalty + unusualValuesPenalty;
+        int startStatePenalty = difference.after().start().nonDefaultValues().size() / NON_DEFAULT_VALUES_PER_PENALTY;
+        return PENALTY_PER_RANK * rank.ordinal() + callsInChain + costPenalty + startStatePenalty;
     }
 
     /** Takes the next state to check against the rules on reclaim and mlock. Returns null if none is waiting. */
@@ -148,7 +148,7 @@ public final class DifferingStates {
      */
     void addFirstOfObservable(State state) {
         enqueue(
-                new DifferingState(state, /* differing= */ List.of(), /* calls= */ 0, /* isFirst= */ true),
+                new DifferingState(state, /* differing= */ List.of(), /* callsInChain= */ 0, /* isNewDifference= */ true),
                 /* penalty= */ 0);
     }
 
@@ -168,7 +168,7 @@ public final class DifferingStates {
 
     /**
      * Returns the moves that have changed this difference into a different one. These moves evidently depend on the
-     * differing facts.
+     * differing properties.
      */
     public Set<Move> movesThatChanged(List<String> differing) {
         return movesChangingDifference.getOrDefault(differing, Set.of());

@@ -18,8 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The findings and statistics of a {@link Job}. The result starts {@link #empty}, and the job adds to its lists as it
- * runs. Each kind of job fills only some of them. The <em>base</em> is the kernel without the patch. A <em>fact</em> is
- * one property of a page, such as a flag. A <em>read-back</em> swaps the pages out and reads them again.
+ * runs. Each kind of job fills only some of them. The <em>base</em> is the kernel without the patch.
  *
  * @param transitions each with the kernel code that its call ran
  * @param pageDifferences the states whose pages differ from those of the base
@@ -49,17 +48,17 @@ public record JobResult(
 
     public static JobResult empty() {
         return new JobResult(
-                new ArrayList<>(),
-                new ArrayList<>(),
-                new ArrayList<>(),
-                new ArrayList<>(),
-                new ArrayList<>(),
-                new ArrayList<>(),
-                new ArrayList<>(),
-                new ArrayList<>(),
-                new ArrayList<>(),
-                new BitSet(),
-                new LinkedHashSet<>(),
+                /* transitions= */ new ArrayList<>(),
+                /* pageDifferences= */ new ArrayList<>(),
+                /* randomCalls= */ new ArrayList<>(),
+                /* schedules= */ new ArrayList<>(),
+                /* replayed= */ new ArrayList<>(),
+                /* answers= */ new ArrayList<>(),
+                /* points= */ new ArrayList<>(),
+                /* failures= */ new ArrayList<>(),
+                /* errors= */ new ArrayList<>(),
+                /* coverage= */ new BitSet(),
+                /* branches= */ new LinkedHashSet<>(),
                 new Statistics());
     }
 
@@ -82,10 +81,10 @@ public record JobResult(
     public record TestedTransition(Transition transition, Code code, String key) {}
 
     /**
-     * A state whose pages differ from those of the base, and whose read-back has passed.
+     * A state whose pages differ from those of the base, but still had the right contents after a swap-out.
      *
-     * @param differing the facts that only one of the kernels has; see {@code ComparablePages.differencesFrom}
-     * @param ofBase the facts that any page has on the base
+     * @param differing the properties of pages that only one of the kernels has, such as {@code -saved tags}
+     * @param ofBase the properties that any page has on the base
      * @param key identifies the VMAs, and the pages of both kernels
      * @param steps what it costs to reach the state
      * @param ranPatch whether the last call ran changed code

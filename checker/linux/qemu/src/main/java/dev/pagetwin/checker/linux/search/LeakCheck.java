@@ -81,11 +81,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
         return outcomes;
     }
 
-    /**
-     * Finds and reports the programs that have raised a leak counter or caused a late crash. Each suspect is repeated
-     * alone. If no suspect fails alone, all programs are repeated together. If some suspects fail, the other programs
-     * are measured again without them.
-     */
+    /** Finds and reports the programs that have raised a leak counter, or caused a crash after they had ended. */
     private static void findCulprits(Worker worker, List<Program> programs, CounterReading growth) {
         Runner runner = worker.tested().runner();
         Set<LeakCounter> raised = Set.copyOf(growth.usage().counters().keySet());
@@ -97,18 +93,26 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
                     programsRun.subList(0, programsRun.size() - 1), programsRun.get(programsRun.size() - 1), crash);
             worker.result().failures().add(new JobResult.Failed(finding));
         } else if ((crash != null || !raised.isEmpty()) && !worker.shouldStop()) {
-            List<Program> unexplained = new ArrayList<>(programs);
-            List<Program> suspects = programs.size() == 1 ? List.of() : runner.leakDetector(programs).findSuspects(raised);
-            for (Program suspect : suspects) {
-                if (failsAfterCalls(worker, List.of(suspect))) {
-                    unexplained.remove(suspect);
-                }
+            repeatSuspects(worker, runner, programs, raised);
+        }
+    }
+
+    /**
+     * Repeats each suspect alone. If no suspect fails alone, all programs are repeated together. If some suspects fail,
+     * the other programs are measured again without them.
+     */
+    private static void repeatSuspects(Worker worker, Runner runner, List<Program> programs, Set<LeakCounter> raised) {
+        List<Program> unexplained = new ArrayList<>(programs);
+        List<Program> suspects = programs.size() == 1 ? List.of() : runner.leakDetector(programs).findSuspects(raised);
+        for (Program suspect : suspects) {
+            if (failsAfterCalls(worker, List.of(suspect))) {
+                unexplained.remove(suspect);
             }
-            if (unexplained.size() == programs.size()) {
-                failsAfterCalls(worker, programs);
-            } else if (!unexplained.isEmpty()) {
-                findCulprits(worker, unexplained, runner.leakDetector(unexplained).quickDriftFromBoot());
-            }
+        }
+        if (unexplained.size() == programs.size()) {
+            failsAfterCalls(worker, programs);
+        } else if (!unexplained.isEmpty()) {
+            findCulprits(worker, unexplained, runner.leakDetector(unexplained).quickDriftFromBoot());
         }
     }
 

@@ -8,8 +8,6 @@ import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,19 +26,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The count of work does not depend on earlier jobs, so a job costs the same on any worker.
  */
 public final class MeteredKernel {
-    /** How many races {@link #measureInterruptLatency} measures. */
-    private static final int LATENCY_SAMPLES = 5;
-
-    /** The delay, in instructions, that the races of {@link #measureInterruptLatency} ask for. */
-    private static final int LATENCY_DELAY = 3000;
-
-    /**
-     * The program that measures {@link #measureInterruptLatency}. Each of its races is an mmap against a sleep. The
-     * mmap populates 64 pages, so that it is still running when the interrupt arrives.
-     */
-    private static final Program LATENCY_RACES = Program.parse("setup pages=64"
-            + ("; mmap len=64 populate=yes race=1 delay=" + LATENCY_DELAY + "; sleep").repeat(LATENCY_SAMPLES));
-
     /** How many units of {@link Runner#cost} make one step. */
     private static final int RUNNER_COST_PER_STEP = 3;
 
@@ -216,34 +201,14 @@ public final class MeteredKernel {
         long duration =
                 call.type() == CallType.EXIT ? trace.instructionsSincePause() : completion.end() - completion.start();
         int reachableByDelay = (int) Math.min(duration, Arg.DELAY.max());
-        // The points are the moments at which the call drops a lock or runs changed code. The footprint is its accesses
-        // to shared kernel memory.
         return new Profile(trace.points(callNumber), reachableByDelay, trace.footprint(callNumber));
     }
 
     /**
-     * Measures how many instructions later than its {@link Arg#DELAY} a race's interrupt arrives. Returns 0 if no
-     * interrupt was seen.
-     *
-     * <p>The result is a median, since a timer tick or a kernel thread can delay an interrupt by more than most calls
-     * take. The measurement is not counted as work, so that later jobs can reuse it without changing their cost.
+     * Measures the {@link InterruptLatency} of a guest with this setup. The measurement is not counted as work, so that
+     * later jobs can reuse it without changing their cost.
      */
     public int measureInterruptLatency(Call setup) {
-        int pages = LATENCY_RACES.setup().get(Arg.PAGES);
-        Program races = new Program(setup.with(Arg.PAGES, pages), LATENCY_RACES.calls());
-        runner.reset(setup);
-        Trace trace = runner.vm().run(races, /* profile= */ true);
-        List<Integer> latencies = new ArrayList<>();
-        for (int sample = 0; sample < LATENCY_SAMPLES; sample++) {
-            // Each race has two calls, the mmap first. Calls are counted from 1.
-            int mmapCallNumber = 2 * sample + 1;
-            int interruptTime = trace.firstInterruptDelay(mmapCallNumber);
-            // A negative time means that no interrupt was seen.
-            if (interruptTime >= 0) {
-                latencies.add(interruptTime - LATENCY_DELAY);
-            }
-        }
-        Collections.sort(latencies);
-        return latencies.isEmpty() ? 0 : latencies.get(latencies.size() / 2);
+        return InterruptLatency.measure(runner, setup);
     }
 }

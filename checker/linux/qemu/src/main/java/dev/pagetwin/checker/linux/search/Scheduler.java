@@ -6,7 +6,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -28,8 +27,6 @@ import java.util.Map;
 public final class Scheduler {
     /** How many jobs {@link #runAll} plans ahead. */
     private static final int JOBS_AHEAD = 16;
-
-    private static final int PERCENT = 100;
 
     /** Watches a search. The search ends when {@link #shouldStop} returns true. */
     public interface Listener extends Stop {
@@ -63,34 +60,10 @@ public final class Scheduler {
      */
     public record Row(Strategy strategy, long run, long possible, long cost, Map<String, Long> leftOut) {}
 
-    /** The work done for one share. */
-    private static final class Account {
-        final Share share;
-        long spent;
-        long testsRun;
-        int runningJobs;
-
-        Account(Share share) {
-            this.share = share;
-        }
-
-        boolean steersSearch() {
-            return share.source().steersSearch();
-        }
-
-        /**
-         * The steps that the source will have spent per unit of weight if it gets one more job. The running jobs and
-         * that further job are counted at the nominal cost of a job.
-         */
-        double load() {
-            return (spent + (runningJobs + 1.0) * SearchBudget.STEPS_PER_JOB) / share.weight();
-        }
-    }
-
-    private record Running(Account account, Job job) {}
+    private record Running(SourceAccount account, Job job) {}
 
     private final Corpus corpus;
-    private final List<Account> accounts;
+    private final List<SourceAccount> accounts;
     private final Deque<Running> running = new ArrayDeque<>();
 
     /** The results of sources that do not steer the search. The corpus gets them once the search has ended. */
@@ -101,30 +74,7 @@ public final class Scheduler {
 
     public Scheduler(Corpus corpus, List<Share> shares) {
         this.corpus = corpus;
-        this.accounts = shares.stream().map(Account::new).toList();
-    }
-
-    /**
-     * Runs one source without a budget, until it has no job left or a stop is requested. The engine stays open.
-     *
-     * @throws GuestException if QEMU fails
-     */
-    public static void runAll(Source source, Engine engine, Stop stop) {
-        Deque<Job> submitted = new ArrayDeque<>();
-        while (!stop.shouldStop()) {
-            // Submit jobs while there is room and the source has any. Otherwise wait for the oldest job.
-            Job job = submitted.size() < JOBS_AHEAD ? source.next() : null;
-            if (job != null) {
-                submitted.add(job);
-                engine.submit(job);
-            } else if (submitted.isEmpty()) {
-                return;
-            } else {
-                JobResult result = engine.take();
-                source.learn(submitted.remove(), result);
-                throwIfQemuFailed(result);
-            }
-        }
+        this.accounts = shares.stream().map(SourceAccount::new).toList();
     }
 
     /**
@@ -171,10 +121,9 @@ public final class Scheduler {
         long jobsLeftInBudget = (limit - steeringSteps) / SearchBudget.STEPS_PER_JOB;
         long maxJobsAhead = SearchBudget.maxJobsAhead(steeringSteps);
         long maxRunningJobs = Math.min(maxJobsAhead, 1 + jobsLeftInBudget / 2);
-        for (Account account : accounts) {
-            // This is account.spent / steeringSteps <= weight / 100, without a division.
-            boolean isWithinShare = account.spent * PERCENT <= steeringSteps * account.share.weight();
-            boolean mayRunSideJob = account.runningJobs == 0 && isWithinShare;
+        for (SourceAccount account : accounts) {
+            boolean isWithinShare = account.isWithinPercentageOf(steeringSteps);
+            boolean mayRunSideJob = account.runningJobs() == 0 && isWithinShare;
             if (!account.steersSearch() && mayRunSideJob) {
                 submitNext(account, engine);
             }
@@ -188,19 +137,19 @@ public final class Scheduler {
     /** Counts the running jobs of the sources that steer the search. */
     private int steeringJobs() {
         return accounts.stream()
-                .filter(Account::steersSearch)
-                .mapToInt(account -> account.runningJobs)
+                .filter(SourceAccount::steersSearch)
+                .mapToInt(SourceAccount::runningJobs)
                 .sum();
     }
 
     /**
-     * Submits a job of the steering source with the lowest {@link Account#load}. A source without a job is passed over.
-     * Returns false if no steering source has a job.
+     * Submits a job of the steering source with the lowest {@link SourceAccount#load}. A source without a job is passed
+     * over. Returns false if no steering source has a job.
      */
     private boolean submitLeastServed(Engine engine) {
-        List<Account> byLoad = new ArrayList<>(accounts);
-        byLoad.sort(Comparator.comparingDouble(Account::load));
-        for (Account account : byLoad) {
+        List<SourceAccount> byLoad = new ArrayList<>(accounts);
+        byLoad.sort(Comparator.comparingDouble(SourceAccount::load));
+        for (SourceAccount account : byLoad) {
             if (account.steersSearch() && submitNext(account, engine)) {
                 return true;
             }
@@ -209,12 +158,12 @@ public final class Scheduler {
     }
 
     /** Submits the next job of an account's source. Returns false if the source has no job. */
-    private boolean submitNext(Account account, Engine engine) {
-        Job job = account.share.source().next();
+    private boolean submitNext(SourceAccount account, Engine engine) {
+        Job job = account.source().next();
         if (job == null) {
             return false;
         }
-        account.runningJobs++;
+        account.countSubmittedJob();
         running.add(new Running(account, job));
         engine.submit(job);
         return true;
@@ -222,21 +171,19 @@ public final class Scheduler {
 
     /** Passes on the result of a job, and charges its cost to its source. */
     private void finish(Running finished, JobResult result, Listener listener) {
-        Account account = finished.account;
-        Strategy strategy = account.share.strategy();
+        SourceAccount account = finished.account;
+        Strategy strategy = account.strategy();
         if (account.steersSearch()) {
             corpus.add(result);
         } else {
             resultsOfSideSources.add(result);
         }
-        account.share.source().learn(finished.job, result);
+        account.source().learn(finished.job, result);
         long stepsOfJob = result.steps();
         long stepsOfJudging = listener.take(strategy, result);
         long cost = stepsOfJob + stepsOfJudging;
         throwIfQemuFailed(result);
-        account.runningJobs--;
-        account.testsRun += result.testsRun(strategy);
-        account.spent += cost;
+        account.countFinishedJob(result.testsRun(strategy), cost);
         if (account.steersSearch()) {
             steeringSteps += cost;
         }
@@ -251,28 +198,32 @@ public final class Scheduler {
     /** Returns a row for each strategy that has a share. */
     public List<Row> rows() {
         return accounts.stream()
-                .map(account -> account.share.strategy())
+                .map(SourceAccount::strategy)
                 .distinct()
-                .map(this::row)
+                .map(strategy -> SourceAccount.summarize(strategy, accounts))
                 .toList();
     }
 
-    /** Sums the statistics of all sources that belong to a strategy. */
-    private Row row(Strategy strategy) {
-        long testsRun = 0;
-        long possible = 0;
-        long cost = 0;
-        Map<String, Long> leftOut = new LinkedHashMap<>();
-        for (Account account : accounts) {
-            if (account.share.strategy() == strategy) {
-                testsRun += account.testsRun;
-                possible += account.share.source().possibleTests();
-                cost += account.spent;
-                leftOut.putAll(account.share.source().testsLeftOut());
+    /**
+     * Runs one source without a budget, until it has no job left or a stop is requested. The engine stays open.
+     *
+     * @throws GuestException if QEMU fails
+     */
+    public static void runAll(Source source, Engine engine, Stop stop) {
+        Deque<Job> submitted = new ArrayDeque<>();
+        while (!stop.shouldStop()) {
+            // Submit jobs while there is room and the source has any. Otherwise wait for the oldest job.
+            Job job = submitted.size() < JOBS_AHEAD ? source.next() : null;
+            if (job != null) {
+                submitted.add(job);
+                engine.submit(job);
+            } else if (submitted.isEmpty()) {
+                return;
+            } else {
+                JobResult result = engine.take();
+                source.learn(submitted.remove(), result);
+                throwIfQemuFailed(result);
             }
         }
-        // A total of 0 means that the number of possible tests is unknown. Otherwise it is at least the number run.
-        long possibleOrUnknown = possible == 0 ? 0 : Math.max(testsRun, possible);
-        return new Row(strategy, testsRun, possibleOrUnknown, cost, leftOut);
     }
 }

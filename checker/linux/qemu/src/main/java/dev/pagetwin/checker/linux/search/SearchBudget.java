@@ -57,14 +57,14 @@ public record SearchBudget(long steps, long extended) {
     }
 
     /**
-     * The steps of the short search that comes before the {@link Index} is used. They are few, since every passing
+     * The steps of the short search that comes before the index of the base is used. They are few, since every passing
      * check spends them.
      */
     public long stepsBeforeIndex() {
         return Math.min(steps, FOR_PATCH.steps) / BEFORE_INDEX_DIVISOR;
     }
 
-    /** The budget for the {@link Index}. It is larger, since an index is built once for each base. */
+    /** The budget for the index of the base. It is larger, since an index is built once for each base. */
     public SearchBudget forIndex() {
         return of(Math.min(steps, MAX_INDEX_STEPS / INDEX_FACTOR) * INDEX_FACTOR);
     }

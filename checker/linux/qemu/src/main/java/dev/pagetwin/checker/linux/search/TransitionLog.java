@@ -34,11 +34,12 @@ final class TransitionLog {
             failedPrivately.add(transition.after());
         }
         if (transitions.size() < MAX_KEPT_TRANSITIONS || transition.hasDifferences() || transition.failed()) {
-            transitions.merge(
-                    transition.from().then(transition.move()),
-                    transition,
-                    (earlier, later) -> later.result().compareTo(earlier.result()) > 0 ? later : earlier);
+            transitions.merge(transition.from().then(transition.move()), transition, TransitionLog::moreSignificant);
         }
+    }
+
+    private static Transition moreSignificant(Transition earlier, Transition later) {
+        return later.result().compareTo(earlier.result()) > 0 ? later : earlier;
     }
 
     /** Whether a move has been made in a state. */

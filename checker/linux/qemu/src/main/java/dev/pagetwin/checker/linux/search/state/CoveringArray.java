@@ -76,8 +76,8 @@ final class CoveringArray {
             ordered.add(nearestToDefault);
         }
 
-        // Halved states go to the end of the list (false sorts before true), which a search seldom has the budget to
-        // reach. That costs little, since the search also finds them by varying other states.
+        // States whose two halves differ go to the end of the list, which a search seldom has the budget to reach. That
+        // costs little, since the search also finds them by varying other states.
         List<StartState> shuffled = dice.shuffled(states);
         shuffled.sort(Comparator.comparing(state -> state.halvedValue() != null));
         ordered.addAll(shuffled);
@@ -125,9 +125,9 @@ final class CoveringArray {
     }
 
     /**
-     * Adds to {@code chosen} the valid value of a dimension that covers the most new combinations. Values that weaken
-     * the state come last. Among equally good values the default is usually taken, since unusual values mask each
-     * other's bugs.
+     * Adds to {@code chosen} the valid value of a dimension that covers the most new combinations. Values that make the
+     * state a weak test come last. Among equally good values the default is usually taken, since unusual values mask
+     * each other's bugs.
      */
     private void addBestValue(Dimension dimension, List<Value> chosen, IntPredicate isNewlyCovered) {
         // The default value is the first, so it wins a tie unless the values are shuffled. A dimension that is marked

@@ -10,9 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds the calls that a test makes around the call under test: those that report the states of pages, drainLruBatches
- * the LRU batches, swap pages out and wait for I/O. Each method returns calls that fit the end of {@code space}'s
- * program.
+ * Builds the calls that a test makes around the call under test: those that report the states of pages, drain the LRU
+ * batches, swap pages out and wait for I/O. Each method returns calls that fit the end of {@code space}'s program.
  */
 record HelperCalls(AddressSpace space, Capabilities kernel) {
     /** How long a program sleeps to let swap I/O finish. The I/O of one folio takes a fraction of this time. */

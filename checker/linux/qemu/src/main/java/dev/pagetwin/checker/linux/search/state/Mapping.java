@@ -40,21 +40,21 @@ record Mapping(Call setup, Call mmap, List<Integer> windows) {
         Call mmap = Call.of(CallType.MMAP);
         for (Value value : values) {
             for (String setting : value.settings()) {
-                String[] pair = kernel.resolve(setting).split("=");
-                Arg arg = Optional.ofNullable(ARGS.get(pair[0])).orElseThrow();
-                setup = setup.with(arg, pair[1]);
-                mmap = mmap.with(arg, pair[1]);
+                String[] nameAndValue = kernel.resolve(setting).split("=");
+                Arg arg = Optional.ofNullable(ARGS.get(nameAndValue[0])).orElseThrow();
+                setup = setup.with(arg, nameAndValue[1]);
+                mmap = mmap.with(arg, nameAndValue[1]);
             }
         }
         // An explicit length is in units of 4 KB on every kernel, so that the range always fits into the guest.
         boolean hasExplicitLength = mmap.len() > 1;
         int pages = hasExplicitLength ? mmap.len() * SMALLEST_PAGE_SIZE / kernel.pageSize() : folioPages(kernel, setup);
         List<Integer> windows = windows(setup, mmap, pages);
-        return new Mapping(
-                setup.with(Arg.PAGES, Math.min(Arg.PAGES.max(), windows.get(windows.size() - 1) + pages))
-                        .with(Arg.BELOW, setup.has(Arg.BELOW) ? (pages + 1) / 2 : 0),
-                mmap.with(Arg.LEN, pages),
-                windows);
+        int endOfLastWindow = windows.get(windows.size() - 1) + pages;
+        int halfOfPages = (pages + 1) / 2;
+        Call sizedSetup = setup.with(Arg.PAGES, Math.min(Arg.PAGES.max(), endOfLastWindow))
+                .with(Arg.BELOW, setup.has(Arg.BELOW) ? halfOfPages : 0);
+        return new Mapping(sizedSetup, mmap.with(Arg.LEN, pages), windows);
     }
 
     /**
@@ -65,7 +65,8 @@ record Mapping(Call setup, Call mmap, List<Integer> windows) {
         if (!setup.has(Arg.HUGETLB)) {
             return Math.max(SMALL_PAGES, 1 << setup.get(Arg.ORDER));
         }
-        return setup.get(Arg.HUGETLB) == kernel.pmdOrder() || kernel.pageSize() > SMALLEST_PAGE_SIZE ? 1 : 2;
+        boolean hugePageIsLarge = setup.get(Arg.HUGETLB) == kernel.pmdOrder() || kernel.pageSize() > SMALLEST_PAGE_SIZE;
+        return hugePageIsLarge ? 1 : 2;
     }
 
     private static List<Integer> windows(Call setup, Call mmap, int pages) {

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
  * from this catalog the moves that are possible in one state.
  *
  * <p>Each type of call appears with its default arguments, and in <em>variants</em> that differ from these in one flag
- * or mode. For example, mremap appears as {@code mremap} and as {@code mremap dontunmap=yes}, each on the whole folio
- * and on its head, inner and tail pages, and each with three destinations.
+ * or mode. For example, mremap appears as {@code mremap} and as {@code mremap dontunmap=yes}, on the whole folio and on
+ * parts of it, and with several destinations.
  */
 final class MoveCatalog {
     /**
@@ -70,8 +70,7 @@ final class MoveCatalog {
         Set<Call> variants = new LinkedHashSet<>(List.of(defaultCall));
         for (Arg arg : type.args()) {
             if (!NOT_VARIED.contains(arg)) {
-                // words() lists the names of the values of a flag or a mode.
-                arg.words().forEach(word -> variants.add(defaultCall.with(arg, word)));
+                arg.words().forEach(valueName -> variants.add(defaultCall.with(arg, valueName)));
             }
         }
         // No move makes a mapping executable. The start states with file=text test executable mappings.

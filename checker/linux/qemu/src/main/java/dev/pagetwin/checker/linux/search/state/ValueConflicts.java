@@ -88,12 +88,13 @@ final class ValueConflicts {
      *
      * <p>A line has the form "if the <em>guard</em> holds, these conditions are required". The guard is a list of
      * conditions, and may be empty. Each required condition gives one conflict, which applies if the guard holds and
-     * the required condition does not. {@code item()} is the list of the required conditions.
+     * the required condition does not.
      */
     private static List<Conflict> violationsOfNeeds(Value value) {
         List<Conflict> violations = new ArrayList<>();
         for (Guarded<List<String>> need : value.needs()) {
-            for (String needed : need.item()) {
+            List<String> requiredConditions = need.item();
+            for (String needed : requiredConditions) {
                 List<Condition> violation = new ArrayList<>();
                 violation.add(Condition.parse(needed).negated());
                 need.guard().forEach(guard -> violation.add(Condition.parse(guard)));

@@ -161,8 +161,8 @@ final class DifferenceChains extends TransitionSource {
     @Override
     public void learn(Job job, JobResult result) {
         super.learn(job, result);
-        if (job instanceof TransitionJob batch) {
-            batch.plans().forEach(plan -> differingStates.endTurn(plan.state()));
+        if (job instanceof TransitionJob finished) {
+            finished.plans().forEach(plan -> differingStates.endTurn(plan.state()));
         }
     }
 

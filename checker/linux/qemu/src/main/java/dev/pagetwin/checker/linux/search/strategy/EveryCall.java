@@ -18,9 +18,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The breadth-first search of {@code explore}. In each state it makes all {@link AvailableMoves}. The states
- * after the {@link AvailableMoves#stateChanging} join the frontier, unless an equal state was reached before. A test
- * has at most {@code depth} moves.
+ * The breadth-first search of {@code explore}. In each state it makes all {@link AvailableMoves}. The state after each
+ * state-changing move joins the frontier, unless an equal state was reached before. A test has at most {@code depth}
+ * moves.
  */
 final class EveryCall extends TransitionSource {
     /** States with the same start and the same {@link JobResult.TestedTransition#key} count as one. */
@@ -42,16 +42,16 @@ final class EveryCall extends TransitionSource {
         if (state == null) {
             return List.of();
         }
-        AvailableMoves alphabet = planner.availableMoves(state);
+        AvailableMoves available = planner.availableMoves(state);
         // Only a full comparison gives the key of the state that a move leads to.
         List<Move> movesNeedingKey = new ArrayList<>();
         if (state.moveCount() == 0) {
             movesNeedingKey.add(Move.NO_CALL);
         }
         if (state.moveCount() < depth - 1) {
-            movesNeedingKey.addAll(alphabet.stateChanging());
+            movesNeedingKey.addAll(available.stateChanging());
         }
-        List<Move> otherMoves = new ArrayList<>(alphabet.all());
+        List<Move> otherMoves = new ArrayList<>(available.all());
         otherMoves.removeAll(movesNeedingKey);
         return List.of(
                 new TransitionPlan(state, movesNeedingKey, TransitionChecks.COMPARE),
@@ -77,15 +77,13 @@ final class EveryCall extends TransitionSource {
         }
     }
 
-    /**
-     * Whether the state after a transition counts as reached: the move changes the state or is no call at all, it has
-     * not failed, and a further move fits within the depth.
-     */
+    /** Whether a transition has built a state in which the search may make further moves. */
     private boolean buildsState(Transition transition) {
-        return !transition.failed()
-                && transition.after().moveCount() < depth
-                && (transition.hasNoCall()
-                        || planner.availableMoves(transition.from()).stateChanging().contains(transition.move()));
+        if (transition.failed() || transition.after().moveCount() >= depth) {
+            return false;
+        }
+        return transition.hasNoCall()
+                || planner.availableMoves(transition.from()).stateChanging().contains(transition.move());
     }
 
     @Override

@@ -37,7 +37,6 @@ record FailureSweep(State from, Move move, long randomSeed, TransitionChecks che
 
     @Override
     public void run(Worker worker) {
-        // Build the state and take the snapshot. The result is null if that fails.
         TransitionTester tester = TransitionTester.enter(worker, from);
         if (tester == null) {
             return;

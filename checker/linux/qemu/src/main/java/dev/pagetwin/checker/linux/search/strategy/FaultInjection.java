@@ -113,11 +113,12 @@ public final class FaultInjection implements Source {
             State seed = seeds.poll();
             return seed == null ? null : sweep(seed.beforeLastMove(), seed.lastMove());
         }
+        // A transition gets the first kind of injection in its first turn, the second in its second, and so on.
         Injection injection = Injection.values()[next.earlierTurns()];
-        return sweep(next.transition(), injection);
+        return sweepOfKind(next.transition(), injection);
     }
 
-    private Job sweep(Transition transition, Injection injection) {
+    private Job sweepOfKind(Transition transition, Injection injection) {
         State from = transition.from();
         Move move = transition.move();
         // Look for a start state like this one, with the same folio, but whose I/O can be made to fail.

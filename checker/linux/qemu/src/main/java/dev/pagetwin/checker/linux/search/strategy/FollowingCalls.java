@@ -72,13 +72,13 @@ final class FollowingCalls extends TransitionSource {
      */
     private TransitionPlan callsAfter(Transition transition) {
         State after = transition.after();
-        AvailableMoves alphabet = planner.availableMoves(after);
+        AvailableMoves available = planner.availableMoves(after);
         TryCounts<Move> tries =
                 triedStateChangesByPath.computeIfAbsent(transition.reach().path(), absent -> new TryCounts<>());
         List<Move> moves = new ArrayList<>(List.of(transition.move()));
         moves.addAll(planner.movesReachingPatch(after, SEVERAL_CALLS));
-        moves.addAll(tries.takeLeastTried(planner.shuffleAndThinOut(alphabet.stateChanging()), SEVERAL_CALLS));
-        moves.addAll(planner.shuffleAndThinOut(alphabet.all(), MANY_CALLS));
+        moves.addAll(tries.takeLeastTried(planner.shuffleAndThinOut(available.stateChanging()), SEVERAL_CALLS));
+        moves.addAll(planner.shuffleAndThinOut(available.all(), MANY_CALLS));
         return planner.plan(after, moves, transition.ranPatch() ? TransitionChecks.READ_BACK : TransitionChecks.DIRECTED);
     }
 }

@@ -78,7 +78,7 @@ final class ManyStates implements Source {
     /** How many transitions of the corpus {@link #groupNewTransitions} has seen. */
     private int transitionsSeen;
     /** An estimate of how many schedules the races so far have, for the report. */
-    private long possible;
+    private long possibleSchedules;
 
     ManyStates(RacePlanner planner) {
         this.planner = planner;
@@ -158,12 +158,12 @@ final class ManyStates implements Source {
     @Override
     public void learn(Job job, JobResult result) {
         planner.learn(result);
-        possible += RacePlanner.possibleSchedules(result);
+        possibleSchedules +=  RacePlanner.possibleSchedules(result);
     }
 
     @Override
     public long possibleTests() {
-        return possible;
+        return possibleSchedules;
     }
 
     /** A call in a state, and the calls to race against it. */
@@ -178,7 +178,6 @@ final class ManyStates implements Source {
         public void run(Worker worker) {
             Dice dice = new Dice(seed);
             for (Target target : targets) {
-                // Get the calls that build the state. The result is null if the state is impossible on this kernel.
                 AddressSpace space = AddressSpace.of(worker.kernels().features(), target.state);
                 if (space != null) {
                     raceIn(space, target, worker, dice);

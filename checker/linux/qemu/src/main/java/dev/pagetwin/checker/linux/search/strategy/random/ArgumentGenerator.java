@@ -14,7 +14,7 @@ import java.util.List;
 
 /**
  * Draws the arguments of a random call other than its pages, for the {@link CallGenerator}. The draws favour arguments
- * that are likely to do something in the current state. Their odds are tuned by experience; a value that is listed
+ * that are likely to do something in the current state. Their odds are tuned constants; a value that is listed
  * twice in {@code dice.of} is twice as likely.
  *
  * <p>Every argument is an int: 0 or 1 for a flag, and the position of the name for a choice. {@code call.has(arg)}
@@ -140,7 +140,7 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
     }
 
     /**
-     * Draws the data or the tag to store. A shape with {@code fewValues} stores only 0 and 1, so that pages become
+     * Draws the data or the tag to store. Some programs store only 0 and 1, so that pages become
      * equal and KSM can merge them.
      */
     private int drawStoredValue(Arg arg) {

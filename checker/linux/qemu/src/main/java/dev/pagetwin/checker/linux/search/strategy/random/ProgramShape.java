@@ -64,33 +64,33 @@ record ProgramShape(
      */
     static ProgramShape draw(Program start, Dice dice) {
         Call setup = start.setup();
-        boolean largeRange = setup.get(Arg.PAGES) > MAX_SMALL_RANGE;
+        boolean hasLargeRange = setup.get(Arg.PAGES) > MAX_SMALL_RANGE;
         boolean wide = drawWide(start, dice);
         int fileWeight = drawFileWeight(start, dice);
         MapWeights mapWeights = drawMapWeights(setup, fileWeight, dice);
-        boolean guests = start.calls().stream().anyMatch(call -> call.type().byGuest());
+        boolean usesGuests = start.calls().stream().anyMatch(call -> call.type().byGuest());
         int taggedInFour;
-        if (guests) {
+        if (usesGuests) {
             taggedInFour = dice.of(0, 0, 0, 2);
-        } else if (largeRange) {
+        } else if (hasLargeRange) {
             taggedInFour = dice.of(4, 2, 0, 0, 0);
         } else {
             taggedInFour = dice.of(4, 4, 4, 2, 1, 0, 0);
         }
         boolean alwaysTagged = taggedInFour == 4;
-        boolean fewValues = dice.oneIn(alwaysTagged ? 8 : 2);
+        boolean storesFewValues = dice.oneIn(alwaysTagged ? 8 : 2);
         int wholeFoliosInEight = 0;
         if (setup.has(Arg.ORDER)) {
-            wholeFoliosInEight = largeRange ? dice.of(7, 5, 7) : dice.of(2, 5, 7);
+            wholeFoliosInEight = hasLargeRange ? dice.of(7, 5, 7) : dice.of(2, 5, 7);
         }
         return new ProgramShape(
-                largeRange,
+                hasLargeRange,
                 wide,
                 fileWeight != NO_FILES,
                 mapWeights,
-                guests,
+                usesGuests,
                 taggedInFour,
-                fewValues,
+                storesFewValues,
                 wholeFoliosInEight);
     }
 

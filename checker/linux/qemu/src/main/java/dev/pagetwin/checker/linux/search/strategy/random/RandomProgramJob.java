@@ -33,7 +33,7 @@ import java.util.List;
  */
 record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, long seed) implements Job {
     /** The state in which a program begins, and the number of calls that build it. */
-    private record Start(State state, int calls) {}
+    private record Start(State state, int callCount) {}
 
     @Override
     public void run(Worker worker) {
@@ -42,12 +42,11 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
         List<Start> starts = new ArrayList<>();
         List<Program> programs = new ArrayList<>();
         for (State state : from) {
-            // Get the calls that build the state. The result is null if the state is impossible on this kernel.
             AddressSpace space = AddressSpace.of(kernel, state);
             if (space != null) {
                 Program start = space.program();
-                // On two CPUs, SLOW_IO is switched off, so that I/O runs concurrently with the program. No
-                // transition tests that.
+                // On two CPUs, SLOW_IO is switched off, so that I/O runs concurrently with the program. The tests of
+                // single calls never cover that.
                 Call setup = cpus == 1
                         ? start.setup()
                         : Race.onCpus(start.setup(), cpus).with(Arg.SLOW_IO, false);
@@ -76,7 +75,7 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
         State state = start.state;
         int lastCheckedCall = outcome.judgedCalls();
         // Calls are numbered from 1.
-        for (int call = start.calls + 1; call <= lastCheckedCall; call++) {
+        for (int call = start.callCount + 1; call <= lastCheckedCall; call++) {
             Move onExactPages = Move.of(outcome.program().calls().get(call - 1), CallTable.Part.GIVEN);
             state = state.then(onExactPages);
             Code code = outcome.trace().code(call, call);

@@ -94,7 +94,7 @@ public final class RandomPrograms implements Source {
         // folio from swap, which would weaken the later programs.
         from.sort(Comparator.comparing(state -> state.start().is("zswap=on")));
         batches++;
-        // SearchBudget.cpus() picks the CPUs by a job's number. Doubling the number gives every other batch two CPUs.
+        // Every fourth job of a source gets two CPUs. Doubling the job's number makes that every other job here.
         int cpus = corpus.buildsIndex()
                 ? 1
                 : SearchBudget.cpusForJob(2 * batches, corpus.kernels().features());

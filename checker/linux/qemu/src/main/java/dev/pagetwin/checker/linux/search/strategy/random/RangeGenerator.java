@@ -11,7 +11,7 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma;
 /**
  * Draws the pages that a random call acts on, for the {@link CallGenerator}. Addresses ({@code va}) are page numbers
  * within the <em>test range</em>, which is the {@code memory.pages()} addresses that the program may use. The odds in
- * the draws are tuned by experience; a value that is listed twice in {@code dice.of} is twice as likely.
+ * the draws are tuned constants; a value that is listed twice in {@code dice.of} is twice as likely.
  *
  * @param memory the specification's state before the call
  * @param shape the random choices that hold for the whole program

@@ -68,10 +68,10 @@ public final class SlowPaths implements Source {
     /**
      * Plans the slow paths that the kernel has.
      *
-     * @param files the files that the patch changes, relative to the tree
+     * @param changedFiles the files that the patch changes, relative to the tree
      * @param userWantsAll whether the user wants all paths, whatever the patch
      */
-    public SlowPaths(Corpus corpus, Collection<String> files, boolean userWantsAll) {
+    public SlowPaths(Corpus corpus, Collection<String> changedFiles, boolean userWantsAll) {
         this.corpus = corpus;
         this.kernel = corpus.kernels().features();
         this.largeGuestPrograms = new LargeGuestPrograms(kernel, corpus.validStartStates());
@@ -82,8 +82,8 @@ public final class SlowPaths implements Source {
                         && transition.hasNoInjectedFailure());
         for (SlowPath path : SlowPath.values()) {
             if (kernel.has(path.feature)) {
-                boolean patchChangesItsFiles = files.stream().anyMatch(path.files.asPredicate());
-                if (userWantsAll || patchChangesItsFiles || files.isEmpty()) {
+                boolean patchChangesItsFiles = changedFiles.stream().anyMatch(path.files.asPredicate());
+                if (userWantsAll || patchChangesItsFiles || changedFiles.isEmpty()) {
                     testedInFull.add(path);
                 } else {
                     awaitingTrial.add(path);

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.search;
+package dev.pagetwin.checker.linux.search.index;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
@@ -7,6 +7,9 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
 import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.Scheduler;
+import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.state.State;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,8 +21,9 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /**
- * Builds an {@link Index} from the results of a search of the base, the kernel without the patch. The index tells, for
- * each kernel function, which cheap tests enter it, so that a later search can aim at a patch at once.
+ * Builds the index of a base kernel's functions from the results of a search of the base, the kernel without the patch.
+ * The index tells, for each kernel function, which cheap tests enter it, so that a later search can aim at a patch at
+ * once.
  *
  * <ol>
  *   <li>The {@link Scheduler} passes the result of each job to {@link #take}.

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.search;
+package dev.pagetwin.checker.linux.search.index;
 
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;

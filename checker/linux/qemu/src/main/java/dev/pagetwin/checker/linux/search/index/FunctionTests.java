@@ -1,6 +1,7 @@
-package dev.pagetwin.checker.linux.search;
+package dev.pagetwin.checker.linux.search.index;
 
 import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.litmus.syscall.Arg;
