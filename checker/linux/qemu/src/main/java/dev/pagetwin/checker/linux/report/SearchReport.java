@@ -166,7 +166,7 @@ public record SearchReport(
         if (differingStates.chainCount() > 0) {
             summary.note(
                     Topic.FOLLOWED,
-                    Phrases.count(differingStates.followed(), "state") + " that seemed to differ from the base, by "
+                    Phrases.count(differingStates.followedCount(), "state") + " that seemed to differ from the base, by "
                             + ChangeText.describeChains(differingStates.chainCount(), differingStates.longestChain()));
         }
     }

@@ -228,7 +228,7 @@ public final class DifferingStates {
     }
 
     /** The number of differing states in which a further call has been made. */
-    public long followed() {
+    public long followedCount() {
         return followed.size();
     }
 

@@ -110,7 +110,7 @@ class BlameTest {
         List<Bug> bugs = FakeSearch.of(base + "; shift " + shift, base, CallType.COLD, CallType.MIGRATE)
                 .seeded(seed)
                 .until(search -> !search.bugs().isEmpty())
-                .make(TransitionChecks.DIRECTED, "default; madvise.cold", "default; migrate")
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; madvise.cold", "default; migrate")
                 .check(LONG, Strategy.RACES, Strategy.FAULT_INJECTION)
                 .bugs();
         assertThat(bugs).isNotEmpty().allMatch(Bug::isKnown);

@@ -28,10 +28,10 @@ public class IndexTest {
         IndexBuilder builder = new IndexBuilder(FakeVm.functions(), Progress.NONE, Stop.NEVER);
         FakeSearch.of("warning made_up on mlock", null)
                 .until(unused -> false)
-                .make(TransitionChecks.DIRECTED, "default; madvise.cold fail-nth=1", "default; fork; fork; madvise.cold")
-                .make(TransitionChecks.DIRECTED, "default; fork; madvise.cold", "default; mprotect fail-nth=1")
-                .make(TransitionChecks.DIRECTED, "default; munlock", "default; fork; munlock", "backing=shared; fork; munlock")
-                .make(TransitionChecks.DIRECTED, "default; mlock", "tags=none; mlock")
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; madvise.cold fail-nth=1", "default; fork; fork; madvise.cold")
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; fork; madvise.cold", "default; mprotect fail-nth=1")
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; munlock", "default; fork; munlock", "backing=shared; fork; munlock")
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; mlock", "tags=none; mlock")
                 .replaying(
                         FakeSearch.input("cold", "setup; mmap; madvise.cold; read"),
                         FakeSearch.input("plain", "setup; mmap; read"),

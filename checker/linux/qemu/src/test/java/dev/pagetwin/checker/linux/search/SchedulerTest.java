@@ -114,8 +114,8 @@ class SchedulerTest {
         FakeSearch search = FakeSearch.of("", null, CallType.COLD, CallType.MLOCK);
         Dimension.VALUES.stream()
                 .map(value -> search.corpus.validStartStates().nearestWith(StartState.DEFAULT, List.of(value)))
-                .forEach(start -> search.make(TransitionChecks.DIRECTED, start + "; madvise.cold"));
-        search.make(TransitionChecks.DIRECTED, "default; mlock", "default; fork");
+                .forEach(start -> search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, start + "; madvise.cold"));
+        search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; mlock", "default; fork");
         List<CallType> turns = new CorpusQueue(search.corpus, Integer.MAX_VALUE, unused -> true)
                 .next(100).stream().map(transition -> transition.move().type()).toList();
         assertThat(turns).containsOnly(CallType.COLD, CallType.MLOCK);
@@ -125,12 +125,12 @@ class SchedulerTest {
     @Test
     void anyCallIsWorthWorkUntilEachChangedFunctionHasRun() {
         FakeSearch search = FakeSearch.of("", null, CallType.COLD, CallType.MLOCK);
-        search.make(TransitionChecks.DIRECTED, "default; mlock");
+        search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; mlock");
         assertThat(search.corpus.maxUsefulDistance()).isEqualTo(Corpus.Distance.ELSEWHERE);
         // If an error path were enough, the strategies that start from plain calls would have none.
-        search.make(TransitionChecks.DIRECTED, "default; madvise.cold fail-nth=1");
+        search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; madvise.cold fail-nth=1");
         assertThat(search.corpus.maxUsefulDistance()).isEqualTo(Corpus.Distance.IN_CHANGED_FUNCTION);
-        search.make(TransitionChecks.DIRECTED, "default; madvise.cold");
+        search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; madvise.cold");
         assertThat(search.corpus.maxUsefulDistance()).isEqualTo(Corpus.Distance.AT_PATCH);
     }
 }

@@ -93,7 +93,7 @@ final class CoveringArray {
         if (nearestToDefault == null) {
             return null;
         }
-        boolean unchecked = nearestToDefault.values().stream().anyMatch(Value::unchecked);
+        boolean unchecked = nearestToDefault.values().stream().anyMatch(Value::makesReadsUnchecked);
         boolean halved = nearestToDefault.halvedValue() != null;
         IntPredicate isNewlyCovered =
                 combination -> uncovered.get(combination) && countsAsTestOf(combination, unchecked, halved);
@@ -118,7 +118,7 @@ final class CoveringArray {
      * state counts only if the combination includes a value that causes the weakness.
      */
     private static boolean countsAsTestOf(int combination, boolean stateIsUnchecked, boolean stateIsHalved) {
-        if (stateIsUnchecked && ValueCombinations.decode(combination).stream().noneMatch(Value::unchecked)) {
+        if (stateIsUnchecked && ValueCombinations.decode(combination).stream().noneMatch(Value::makesReadsUnchecked)) {
             return false;
         }
         return !stateIsHalved || ValueCombinations.decode(combination).stream().anyMatch(CoveringArray::makesHalvesDiffer);
@@ -145,7 +145,7 @@ final class CoveringArray {
             });
         }
         // Sort the unchecked values last, and the halving values before them. Otherwise the greatest gain comes first.
-        candidates.sort(Comparator.comparing(Value::unchecked)
+        candidates.sort(Comparator.comparing(Value::makesReadsUnchecked)
                 .thenComparing(CoveringArray::makesHalvesDiffer)
                 .thenComparingInt(value -> -gains[value.id()]));
         // Take the first candidate with which a valid state exists.

@@ -48,7 +48,7 @@ public record Dimension(String name, boolean describesPage, boolean rare, List<V
             List<Guarded<PageClaim>> shows) {
 
         /** Whether the specification does not judge the reads of a state with this value. */
-        public boolean unchecked() {
+        public boolean makesReadsUnchecked() {
             return settings.contains("unchecked=yes");
         }
 

@@ -76,7 +76,7 @@ final class DifferenceChains extends TransitionSource {
             return List.of();
         }
         callsSinceVariations += turn.moves().size();
-        return List.of(new TransitionPlan(turn.state(), turn.moves(), TransitionChecks.FOLLOW));
+        return List.of(new TransitionPlan(turn.state(), turn.moves(), TransitionChecks.READ_BACK_AND_COMPARE_PAGES));
     }
 
     /**
@@ -96,7 +96,7 @@ final class DifferenceChains extends TransitionSource {
             for (List<Dimension.Value> values : changes) {
                 StartState start = corpus.validStartStates().nearestWith(state.start(), values);
                 if (start != null) {
-                    plans.add(new TransitionPlan(new State(start, earlier), List.of(state.lastMove()), TransitionChecks.FOLLOW));
+                    plans.add(new TransitionPlan(new State(start, earlier), List.of(state.lastMove()), TransitionChecks.READ_BACK_AND_COMPARE_PAGES));
                 }
             }
         }

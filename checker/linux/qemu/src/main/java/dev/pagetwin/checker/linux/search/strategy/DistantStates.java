@@ -73,7 +73,7 @@ final class DistantStates extends TransitionSource {
     private TransitionPlan anyCallsIn(State state) {
         List<Move> moves = new ArrayList<>(List.of(Move.NO_CALL));
         moves.addAll(planner.leastTriedMoves(state, move -> true, MANY_CALLS));
-        return planner.plan(state, moves, TransitionChecks.DIRECTED);
+        return planner.plan(state, moves, TransitionChecks.READ_BACK_IF_PATCH_RAN);
     }
 
     /**

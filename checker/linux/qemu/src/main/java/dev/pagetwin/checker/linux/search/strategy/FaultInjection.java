@@ -136,7 +136,7 @@ public final class FaultInjection implements Source {
     private Job sweep(State from, Move move) {
         // Normally the pages are read back after each call. A search that only builds an index uses the cheapest
         // checks.
-        TransitionChecks checks = corpus.buildsIndex() ? TransitionChecks.DIRECTED : TransitionChecks.READ_BACK;
+        TransitionChecks checks = corpus.buildsIndex() ? TransitionChecks.READ_BACK_IF_PATCH_RAN : TransitionChecks.READ_BACK;
         return new FailureSweep(from, move, dice.nextSeed(), checks);
     }
 

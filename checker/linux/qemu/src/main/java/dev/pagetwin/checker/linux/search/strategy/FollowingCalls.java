@@ -40,7 +40,7 @@ final class FollowingCalls extends TransitionSource {
     private TransitionPlan callsInstead(Transition transition) {
         List<Move> moves = new ArrayList<>(similarMoves(transition));
         moves.addAll(planner.movesReachingPatch(transition.from(), FEW_CALLS));
-        return planner.plan(transition.from(), moves, TransitionChecks.DIRECTED);
+        return planner.plan(transition.from(), moves, TransitionChecks.READ_BACK_IF_PATCH_RAN);
     }
 
     /** Returns other moves with the same type of call. */
@@ -79,6 +79,6 @@ final class FollowingCalls extends TransitionSource {
         moves.addAll(planner.movesReachingPatch(after, SEVERAL_CALLS));
         moves.addAll(tries.takeLeastTried(planner.shuffleAndThinOut(available.stateChanging()), SEVERAL_CALLS));
         moves.addAll(planner.shuffleAndThinOut(available.all(), MANY_CALLS));
-        return planner.plan(after, moves, transition.ranPatch() ? TransitionChecks.READ_BACK : TransitionChecks.DIRECTED);
+        return planner.plan(after, moves, transition.ranPatch() ? TransitionChecks.READ_BACK : TransitionChecks.READ_BACK_IF_PATCH_RAN);
     }
 }

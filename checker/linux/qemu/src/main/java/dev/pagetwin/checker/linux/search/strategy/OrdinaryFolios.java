@@ -44,7 +44,7 @@ final class OrdinaryFolios extends TransitionSource {
         List<TransitionPlan> plans = new ArrayList<>();
         for (State state : ordinaryStates(call)) {
             List<Move> moves = planner.leastTriedMoves(state, move -> move.type() == call.type(), MANY_CALLS);
-            plans.add(planner.plan(state, moves, TransitionChecks.DIRECTED));
+            plans.add(planner.plan(state, moves, TransitionChecks.READ_BACK_IF_PATCH_RAN));
         }
         return plans;
     }

@@ -94,7 +94,7 @@ final class TransitionPlanner {
      */
     private TransitionChecks adjustChecks(TransitionChecks wanted) {
         if (corpus.buildsIndex()) {
-            return TransitionChecks.DIRECTED;
+            return TransitionChecks.READ_BACK_IF_PATCH_RAN;
         }
         if (!corpus.kernels().hasChangedCode()) {
             return TransitionChecks.READ_BACK;
@@ -118,7 +118,7 @@ final class TransitionPlanner {
         }
         moves.add(transition.move());
         moves.addAll(movesReachingPatch(state, TransitionSource.FEW_CALLS));
-        return plan(state, moves, TransitionChecks.DIRECTED);
+        return plan(state, moves, TransitionChecks.READ_BACK_IF_PATCH_RAN);
     }
 
     /**

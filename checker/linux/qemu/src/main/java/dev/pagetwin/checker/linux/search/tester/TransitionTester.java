@@ -109,7 +109,7 @@ public final class TransitionTester {
         // base runs the call too, to tell such calls apart.
         boolean patchRemovesCode = !worker.kernels().patch().old().isEmpty();
         boolean needsPathOnBase = patchRemovesCode && transition.hasCall() && transition.ranPatch();
-        boolean runsOnBase = needsPathOnBase || checks == TransitionChecks.FOLLOW;
+        boolean runsOnBase = needsPathOnBase || checks == TransitionChecks.READ_BACK_AND_COMPARE_PAGES;
         return judge.readBack(call, runsOnBase ? base : null, /* needsKey= */ checks.comparesKernels());
     }
 

@@ -23,7 +23,7 @@ class SearchExtensionTest {
     void extendsASearchOnlyForAReason(
             String kernel, long steps, boolean unconfirmed, boolean linesLeft, String reason) {
         FakeSearch search = FakeSearch.of(kernel, "", CallType.COLD)
-                .make(TransitionChecks.DIRECTED, "default; madvise.cold")
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; madvise.cold")
                 .check(steps, Strategy.RACES);
         SearchExtension extension = new SearchExtension();
         search.results.forEach(extension::add);

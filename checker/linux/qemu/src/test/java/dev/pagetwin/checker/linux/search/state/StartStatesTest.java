@@ -72,7 +72,7 @@ public class StartStatesTest {
                     AddressSpace read = space == null ? null : space.then(space.readBack());
                     return read == null
                             || read.program().uses(Arg.UNCHECKED)
-                                    != state.values().stream().anyMatch(Value::unchecked);
+                                    != state.values().stream().anyMatch(Value::makesReadsUnchecked);
                 })
                 .isEmpty();
     }

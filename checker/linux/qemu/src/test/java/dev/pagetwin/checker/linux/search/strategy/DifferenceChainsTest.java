@@ -108,7 +108,7 @@ class DifferenceChainsTest {
     @Test
     void aChangedCounterGetsOneTurn() {
         FakeSearch search = follow(differing("count made_up on madvise.cold", ""), FakeSearch.AMPLE);
-        assertThat(search.corpus.differingStates().followed()).isOne();
+        assertThat(search.corpus.differingStates().followedCount()).isOne();
         assertThat(search.corpus.differingStates().longestChain()).isOne();
     }
 

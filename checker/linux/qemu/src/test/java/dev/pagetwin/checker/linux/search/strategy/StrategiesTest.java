@@ -67,7 +67,7 @@ class StrategiesTest {
         FakeSearch search =
                 search(bug).replaying(FakeSearch.input("one", "setup; mmap; store data=77; madvise.cold; read"));
         if (strategy == Strategy.RACES || strategy == Strategy.FAULT_INJECTION) {
-            assertThat(search.make(TransitionChecks.DIRECTED, CHANGED).bugs()).isEmpty();
+            assertThat(search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED).bugs()).isEmpty();
         }
         assertThat(search.check(FakeSearch.AMPLE, strategy).blamed().program().toString())
                 .contains(needed);
@@ -77,7 +77,7 @@ class StrategiesTest {
     @CsvSource({"RACES, 'mlock race=1, madvise.cold'", "FAULT_INJECTION, madvise.cold fail-nth=3"})
     void aNewPathIsCheckedForLeaks(Strategy strategy, String trigger) {
         FakeSearch search = search("branch on " + trigger + "; leak pages on " + trigger)
-                .make(TransitionChecks.DIRECTED, CHANGED)
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED)
                 .check(FakeSearch.AMPLE, strategy);
         assertThat(search.blamed().failure().title()).isEqualTo("leaked pages");
     }
@@ -86,7 +86,7 @@ class StrategiesTest {
     void lateAllocationsFailWhileChangedCodeHasNotRun() {
         FakeSearch search = FakeSearch.of(
                         "shift 60; warning made_up on madvise.cold fail-nth=3", "", CallType.COLD, CallType.COMPACT)
-                .make(TransitionChecks.DIRECTED, CHANGED)
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED)
                 .check(FakeSearch.AMPLE, Strategy.FAULT_INJECTION);
         assertThat(search.blamed().program().toString()).contains("fail-nth=63");
     }
@@ -112,7 +112,7 @@ class StrategiesTest {
     void aConditionThatOnlyTheBaseHasTellsPathsApart() {
         for (String base : List.of("", "branch on fork, madvise.cold")) {
             FakeSearch search = FakeSearch.of("", base, CallType.COLD)
-                    .make(TransitionChecks.DIRECTED, CHANGED, "default; fork; madvise.cold");
+                    .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED, "default; fork; madvise.cold");
             assertThat(search.corpus.transitions().stream()
                             .map(transition -> transition.reach().path())
                             .distinct())
@@ -183,7 +183,7 @@ class StrategiesTest {
     @Test
     void thePagesBesideTheRangeOfACallAreReadBack() {
         assertThat(search("lost-data on madvise.cold, read va=12")
-                        .make(TransitionChecks.DIRECTED, "folio=contpte; madvise.cold inner")
+                        .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "folio=contpte; madvise.cold inner")
                         .bugs())
                 .anyMatch(Bug::isNew);
     }
@@ -197,7 +197,7 @@ class StrategiesTest {
 
     @Test
     void aCallThatReachesThePatchIsMadeOnEachPartOfAPlainFolio() {
-        FakeSearch search = search("").make(TransitionChecks.DIRECTED, "folio=mthp,sharing=forked,swap=brd; madvise.cold");
+        FakeSearch search = search("").make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "folio=mthp,sharing=forked,swap=brd; madvise.cold");
         Source sweep = new OrdinaryFolios(new TransitionPlanner(search.corpus, new Dice(1)));
         TransitionJob batch = (TransitionJob) sweep.next();
         assertThat(batch.plans())
@@ -212,7 +212,7 @@ class StrategiesTest {
     @Test
     void aCallThatRevokesAccessMeetsReclaimInItsFlush() {
         FakeSearch search = FakeSearch.of("warning made_up on madvise.free, reclaim resume-flush=2", "", CallType.FREE)
-                .make(TransitionChecks.DIRECTED, "default; madvise.free")
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; madvise.free")
                 .check(FakeSearch.AMPLE, Strategy.RACES);
         assertThat(search.blamed().program().toString()).contains("resume-flush=2");
     }
@@ -220,7 +220,7 @@ class StrategiesTest {
     @Test
     void aCallAlwaysRacesWithOneThatNeedsNoMmapLock() {
         Source races =
-                new ManySchedules(new RacePlanner(search("").make(TransitionChecks.DIRECTED, CHANGED).corpus, new Dice(1)));
+                new ManySchedules(new RacePlanner(search("").make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED).corpus, new Dice(1)));
         assertThat(Stream.generate(races::next).limit(10))
                 .allSatisfy(job -> assertThat(((ManySchedules.Sample) job).partners())
                         .extracting(Move::type)
@@ -229,16 +229,16 @@ class StrategiesTest {
 
     @Test
     void aSearchKnowsWhetherItStillFindsNewPaths() {
-        FakeSearch search = search("branch on fork, madvise.cold").make(TransitionChecks.DIRECTED, CHANGED);
-        search.make(TransitionChecks.DIRECTED, "tags=none; madvise.cold", "swap=brd; madvise.cold", "folio=mthp; madvise.cold");
+        FakeSearch search = search("branch on fork, madvise.cold").make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED);
+        search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "tags=none; madvise.cold", "swap=brd; madvise.cold", "folio=mthp; madvise.cold");
         assertThat(search.corpus.hasRecentlyFoundNewPath()).isFalse();
-        search.make(TransitionChecks.DIRECTED, "default; fork; madvise.cold");
+        search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; fork; madvise.cold");
         assertThat(search.corpus.hasRecentlyFoundNewPath()).isTrue();
     }
 
     @Test
     void halfOfTheRaceBudgetGoesToManyStates() {
-        FakeSearch search = search("").make(TransitionChecks.DIRECTED, CHANGED).check(3_000, Strategy.RACES);
+        FakeSearch search = search("").make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED).check(3_000, Strategy.RACES);
         State known = State.parse(CHANGED).beforeLastMove();
         long stepsElsewhere = search.results.stream()
                 .filter(result -> result.schedules().stream()
@@ -252,7 +252,7 @@ class StrategiesTest {
     @Test
     void aRaceIsFoundInAStateThatTheCorpusLacks() {
         FakeSearch search = search("warning made_up on setup zswap=yes, madvise.cold race=1")
-                .make(TransitionChecks.DIRECTED, CHANGED)
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, CHANGED)
                 .check(FakeSearch.AMPLE, Strategy.RACES);
         assertThat(search.blamed().program().toString()).contains("zswap=yes", "race=");
     }
@@ -261,7 +261,7 @@ class StrategiesTest {
     void eachBackingAndFolioSizeRacesEquallyOften() {
         FakeSearch search = search("")
                 .make(
-                        TransitionChecks.DIRECTED,
+                        TransitionChecks.READ_BACK_IF_PATCH_RAN,
                         CHANGED,
                         "swap=brd; madvise.cold",
                         "tags=none; madvise.cold",

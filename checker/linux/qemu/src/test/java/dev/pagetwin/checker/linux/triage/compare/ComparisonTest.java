@@ -151,7 +151,7 @@ class ComparisonTest {
     @Test
     void aDifferenceThatTheSearchHadNoTimeToCompareIsComparedAtItsEnd() {
         FakeSearch search = FakeSearch.of("small-folios on fork", "large-folios on fork", CallType.FORK)
-                .make(TransitionChecks.DIRECTED, "folio=contpte; fork");
+                .make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "folio=contpte; fork");
         assertThat(search.corpus.transitions()).noneMatch(Transition::hasDifferences);
         assertThat(search.comparison().changes()).hasSize(1);
     }
@@ -159,7 +159,7 @@ class ComparisonTest {
     @Test
     void aCrashOfTheBaseIsPrivateAlsoIfOnlyItsPathWasWanted() {
         FakeSearch search =
-                FakeSearch.of("", "warning made_up on mlock", CallType.MLOCK).make(TransitionChecks.DIRECTED, "default; mlock");
+                FakeSearch.of("", "warning made_up on mlock", CallType.MLOCK).make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; mlock");
         assertThat(search.corpus.transitions()).extracting(Transition::result).containsExactly(Result.FAILED_PRIVATELY);
     }
 

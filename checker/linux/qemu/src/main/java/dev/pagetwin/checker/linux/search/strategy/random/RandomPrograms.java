@@ -118,7 +118,7 @@ public final class RandomPrograms implements Source {
         for (int kept : List.of(1, FEW_EARLIER_CALLS, earlier.size())) {
             List<Move> lastMoves = earlier.subList(Math.max(0, earlier.size() - kept), earlier.size());
             State state = new State(afterCall.start(), lastMoves);
-            plans.add(new TransitionPlan(state, List.of(afterCall.lastMove()), TransitionChecks.DIRECTED));
+            plans.add(new TransitionPlan(state, List.of(afterCall.lastMove()), TransitionChecks.READ_BACK_IF_PATCH_RAN));
         }
         return new TransitionJob(List.copyOf(plans), SearchBudget.STEPS_PER_JOB);
     }
