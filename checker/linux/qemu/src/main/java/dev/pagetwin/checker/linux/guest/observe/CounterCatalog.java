@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Lists the {@link LeakCounter}s of a kernel, and finds them by name. {@link CounterReader} reads their values. Paths
+ * Lists the {@link LeakCounter}s of a kernel, and finds them by name. {@link LeakCounterReader} reads them. Paths
  * depend on the page size, so there is one catalog for each page size.
  *
  * <p>The counters come from four sources, in this order:
@@ -84,7 +84,7 @@ final class CounterCatalog {
 
     /**
      * Returns the counter of a slab cache. Its term names the cache's file in sysfs, which only a generated C
-     * reproducer reads. {@link CounterReader} reads all caches at once from slabinfo.
+     * reproducer reads. {@link LeakCounterReader} reads all caches at once from slabinfo.
      */
     static LeakCounter slab(String cache) {
         return LeakCounter.rising(

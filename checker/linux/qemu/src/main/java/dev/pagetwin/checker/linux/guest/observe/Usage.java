@@ -31,7 +31,7 @@ public record Usage(Map<LeakCounter, Long> counters, Map<String, Long> vmstat) {
      */
     public static Usage read(UnaryOperator<String> reader, String console, int pageSize) {
         CounterFiles files = new CounterFiles(reader, console);
-        Map<LeakCounter, Long> counters = CounterReader.read(CounterCatalog.of(pageSize), files);
+        Map<LeakCounter, Long> counters = LeakCounterReader.read(CounterCatalog.of(pageSize), files);
         Map<String, Long> events = new HashMap<>();
         for (String event : EVENTS) {
             events.put(event, files.entries(CounterFiles.VMSTAT).getOrDefault(event + " ", 0L));

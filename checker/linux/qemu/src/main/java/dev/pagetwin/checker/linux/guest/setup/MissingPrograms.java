@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Lists the programs that the user must install, because the host lacks them and {@link Setup} cannot fetch them. */
-record MissingPrograms(KernelCache cache, HostTools tools) {
+record MissingPrograms(KernelCache cache, QemuAndCompilers tools) {
     /** The programs that the user must install before this host can build and boot a kernel. */
     List<String> forKernelBuilds() {
         List<String> missing = forGuests(/* needsCrossCompiler= */ true);

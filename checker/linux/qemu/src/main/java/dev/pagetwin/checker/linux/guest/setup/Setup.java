@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * and the configuration of a guest. Each is obtained on first use, and kept in the {@link KernelCache}.
  *
  * <p>The public methods take the {@link SetupLock}, which keeps other runs of pagetwin out of the cache, and then ask
- * {@link HostTools} or {@link StockPackages}.
+ * {@link QemuAndCompilers} or {@link StockPackages}.
  */
 public final class Setup {
     /** The memory of a NUMA node that suffices for a distribution's kernel. */
@@ -28,7 +28,7 @@ public final class Setup {
     private final Consumer<String> progress;
     private final Stop stop;
     private final DebianDownloads downloads;
-    private final HostTools tools;
+    private final QemuAndCompilers tools;
     private final MissingPrograms missingPrograms;
     private final StockPackages stockPackages;
 
@@ -43,7 +43,7 @@ public final class Setup {
         this.log = log;
         this.progress = progress;
         this.downloads = new DebianDownloads(cache, mirror, log, progress);
-        this.tools = new HostTools(cache, downloads, log, stop);
+        this.tools = new QemuAndCompilers(cache, downloads, log, stop);
         this.missingPrograms = new MissingPrograms(cache, tools);
         this.stockPackages = new StockPackages(cache, downloads, log, progress);
     }

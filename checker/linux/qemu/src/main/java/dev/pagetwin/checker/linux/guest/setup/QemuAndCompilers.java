@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Each is obtained on first use. A tool is taken from the cache or from PATH if it passes a trial run, and is
  * otherwise downloaded from Debian. The caller must hold the {@link SetupLock}.
  */
-final class HostTools {
+final class QemuAndCompilers {
     private final KernelCache cache;
     private final DebianDownloads downloads;
     private final Consumer<String> log;
@@ -41,7 +41,7 @@ final class HostTools {
     private @Nullable Toolchain toolchain;
     private GuestProgram.@Nullable Binary executor;
 
-    HostTools(KernelCache cache, DebianDownloads downloads, Consumer<String> log, Stop stop) {
+    QemuAndCompilers(KernelCache cache, DebianDownloads downloads, Consumer<String> log, Stop stop) {
         this.cache = cache;
         this.downloads = downloads;
         this.log = log;
@@ -159,7 +159,7 @@ final class HostTools {
 
     /** Returns the QEMU plugin, from the cache if possible. Otherwise compiles it with the host's {@code cc}. */
     private GuestProgram.Binary plugin() {
-        return GuestProgram.plugin(cache).cachedOrCompiled(HostPackages.findOnPath(List.of("cc")), HostTools::hostCompiler);
+        return GuestProgram.plugin(cache).cachedOrCompiled(HostPackages.findOnPath(List.of("cc")), QemuAndCompilers::hostCompiler);
     }
 
     private static Path hostCompiler() {

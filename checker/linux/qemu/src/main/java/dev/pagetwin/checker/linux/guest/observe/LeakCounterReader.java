@@ -7,12 +7,12 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /** Reads the value of each counter of a {@link CounterCatalog} from a guest's files, for {@link Usage}. */
-final class CounterReader {
+final class LeakCounterReader {
     /** Matches the slab caches that are left out, because a correct kernel does not free their objects at once. */
     private static final Pattern UNCOUNTED_SLABS =
             Pattern.compile(String.join("|", BootParameters.UNCOUNTED_SLABS).replace("*", ".*"));
 
-    private CounterReader() {}
+    private LeakCounterReader() {}
 
     /** Returns the value of each counter that a kernel has. The counters that identify a leak best come first. */
     static Map<LeakCounter, Long> read(CounterCatalog catalog, CounterFiles files) {
