@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.design.guard.GuardWriter;
-import dev.pagetwin.checker.design.inspect.Loggers;
+import dev.pagetwin.checker.design.inspect.graph.Loggers;
 import dev.pagetwin.checker.design.lines.LineCoverage;
 import dev.pagetwin.checker.model.guard.Thrown;
 import java.io.IOException;

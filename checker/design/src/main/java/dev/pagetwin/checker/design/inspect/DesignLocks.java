@@ -2,6 +2,8 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.design.guard.JavaLocks;
 import dev.pagetwin.checker.design.guard.JavaLocks.Key;
+import dev.pagetwin.checker.design.inspect.graph.JdkInternals;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.guard.LockOrderWords;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
@@ -55,7 +57,7 @@ final class DesignLocks {
         }
         return synchronizers.computeIfAbsent(lock, half -> {
             List<Object> parts = new ArrayList<>();
-            ObjectGraph.serialize(half, parts::add);
+            JdkInternals.serialize(half, parts::add);
             return parts.stream()
                     .filter(AbstractOwnableSynchronizer.class::isInstance)
                     .findFirst()
@@ -72,7 +74,7 @@ final class DesignLocks {
     private Map<Key, String> paths() {
         Map<Key, String> paths = new HashMap<>();
         add(paths, "this", design);
-        List<Field> fields = new ArrayList<>(ObjectGraph.fields(design.getClass()));
+        List<Field> fields = new ArrayList<>(ReflectedClasses.fields(design.getClass()));
         for (Class<?> type : classes) {
             add(paths, type.getSimpleName() + ".class", type);
             fields.addAll(StaticState.fields(type));

@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.design.inspect;
 
+import dev.pagetwin.checker.design.inspect.graph.DirectReferences;
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
+import dev.pagetwin.checker.design.inspect.graph.ObjectHash;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
+import dev.pagetwin.checker.design.inspect.graph.TableEntry;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
@@ -46,7 +51,7 @@ final class EntryOrder {
     private long contentHash(@Nullable Object object) {
         return object instanceof Integer || object instanceof Long
                 ? ((Number) object).longValue()
-                : ObjectGraph.hash(object, design);
+                : ObjectHash.deep(object, design);
     }
 
     private long pathHash(@Nullable Object key) {
@@ -69,7 +74,7 @@ final class EntryOrder {
                 long parentHash = pathHashes.getOrDefault(parent, 0L);
                 children(parent, (child, label) -> {
                     // Skip objects that are not part of the design's state.
-                    if (child != null && !ObjectGraph.isOutside(child, design)) {
+                    if (child != null && !ObjectGraph.isOutsideDesignState(child, design)) {
                         // SplittableRandom only serves to mix the bits.
                         long childHash = new SplittableRandom(PATH_MULTIPLIER * parentHash + label).nextLong();
                         reached.merge(child, childHash, Long::sum);
@@ -90,16 +95,16 @@ final class EntryOrder {
      */
     private void children(Object parent, ObjLongConsumer<@Nullable Object> visitor) {
         long[] position = {0};
-        if (ExactKryo.isUnordered(parent.getClass())) {
+        if (HashTableSerializer.isUnordered(parent.getClass())) {
             for (TableEntry entry : TableEntry.of(parent)) {
                 visitor.accept(entry.key(), ~contentHash(entry.value()));
                 visitor.accept(entry.value(), contentHash(entry.key()));
             }
-        } else if (parent instanceof Object[] || ObjectGraph.isJdk(parent.getClass())) {
-            ObjectGraph.children(parent, (name, child) -> visitor.accept(child, position[0]++));
+        } else if (parent instanceof Object[] || ReflectedClasses.isJdk(parent.getClass())) {
+            DirectReferences.forEach(parent, (name, child) -> visitor.accept(child, position[0]++));
         } else {
-            ObjectGraph.fields(parent.getClass())
-                    .forEach(field -> visitor.accept(ObjectGraph.read(field, parent), position[0]++));
+            ReflectedClasses.fields(parent.getClass())
+                    .forEach(field -> visitor.accept(ReflectedClasses.read(field, parent), position[0]++));
         }
     }
 }

@@ -11,6 +11,7 @@ import com.esotericsoftware.kryo.kryo5.serializers.ClosureSerializer;
 import com.esotericsoftware.kryo.kryo5.serializers.FieldSerializer;
 import com.esotericsoftware.kryo.kryo5.serializers.JavaSerializer;
 import com.esotericsoftware.kryo.kryo5.util.MapReferenceResolver;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.path.shared.TagAccess;
 import java.math.BigInteger;
@@ -24,12 +25,10 @@ import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.LinkedList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.PriorityQueue;
@@ -38,7 +37,6 @@ import java.util.Set;
 import java.util.Stack;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Semaphore;
@@ -58,9 +56,6 @@ import java.util.function.Function;
  * <p>By default, Kryo silently drops transient fields, the fields of a collection's subclass and the access order of a
  * map. A search on such copies could pass a wrong design. So {@link #getDefaultSerializer} lists the classes that can
  * be copied, and any other class throws a {@link KryoException}.
- *
- * <p>The search also compares states by their bytes. Equal hash tables must therefore give equal bytes, so their
- * entries are sorted before they are written.
  */
 @SuppressWarnings({"rawtypes", "unchecked"}) // Kryo's signatures have raw types
 final class ExactKryo extends Kryo {
@@ -89,24 +84,12 @@ final class ExactKryo extends Kryo {
     private static final Set<Class<?>> COPIED_BY_JAVA =
             Set.of(AtomicInteger.class, AtomicLong.class, AtomicBoolean.class, Random.class, Semaphore.class);
 
-    /** The JDK's hash tables whose order of iteration is not part of their state. */
-    private static final Set<Class<?>> UNORDERED =
-            Set.of(HashSet.class, HashMap.class, ConcurrentHashMap.class, IdentityHashMap.class);
-
     /**
      * The JDK's superclasses that have no state to copy. Third-party libraries build their collections on these
      * classes. {@code AbstractMap} only caches views, which it creates again when needed.
      */
     private static final Set<Class<?>> STATELESS_BASES =
             Set.of(Object.class, AbstractCollection.class, AbstractSet.class, AbstractQueue.class, AbstractMap.class);
-
-    /** The maps that {@link #writeMap} writes. */
-    private static final Set<Class<?>> HASH_MAPS =
-            Set.of(HashMap.class, LinkedHashMap.class, ConcurrentHashMap.class, IdentityHashMap.class);
-
-    // The JDK's defaults. The constructor of LinkedHashMap that takes the access order needs them too.
-    private static final int DEFAULT_CAPACITY = 16;
-    private static final float DEFAULT_LOAD_FACTOR = 0.75f;
 
     /**
      * The serializer for the collections of third-party libraries, and for the user's subclasses of
@@ -166,15 +149,10 @@ final class ExactKryo extends Kryo {
         readWriteLocks.reset();
     }
 
-    /** Whether the class is a hash table whose order is not saved. */
-    static boolean isUnordered(Class<?> type) {
-        return UNORDERED.contains(type) || EclipseTable.of(type) != null;
-    }
-
     /** Creates the user's objects without running a constructor, which could have side effects. */
     @Override
     protected ObjectInstantiator newInstantiator(Class type) {
-        return ObjectGraph.isJdk(type)
+        return ReflectedClasses.isJdk(type)
                 ? super.newInstantiator(type)
                 : new StdInstantiatorStrategy().newInstantiatorOf(type);
     }
@@ -188,17 +166,8 @@ final class ExactKryo extends Kryo {
         if (type == byte[].class) {
             return serializer(this::writeBytes, this::readBytes);
         }
-        if (HASH_MAPS.contains(type)) {
-            return serializer(this::writeMap, in -> readMap(in, type));
-        }
-        if (type == HashSet.class) {
-            return serializer(this::writeSet, this::readSet);
-        }
-        // EclipseTable describes a hash table class of the library Eclipse Collections. It is null for other classes.
-        EclipseTable eclipse = EclipseTable.of(type);
-        if (eclipse != null) {
-            return serializer(
-                    (out, table) -> writeEclipseTable(out, eclipse, table), in -> readEclipseTable(in, eclipse));
+        if (HashTableSerializer.covers(type)) {
+            return new HashTableSerializer(entryOrder);
         }
         if (ReadWriteLocks.covers(type)) {
             return readWriteLocks;
@@ -219,12 +188,12 @@ final class ExactKryo extends Kryo {
         if (isCopiedExactlyByKryo(type)) {
             return super.getDefaultSerializer(type);
         }
-        if (hasOnlyOwnFields(type) && LibraryCollections.covers(type)) {
+        if (hasOnlyReadableFields(type) && LibraryCollections.covers(type)) {
             return libraryCollections;
         }
         // An ordinary class is copied field by field. A library's iterator or sublist is refused: the copy of its
         // collection loses the count of modifications (modCount), so it would report a concurrent modification.
-        if (hasOnlyOwnFields(type) && !LibraryCollections.watchesModCount(type)) {
+        if (hasOnlyReadableFields(type) && !LibraryCollections.isFailFastView(type)) {
             FieldSerializer.FieldSerializerConfig config = new FieldSerializer.FieldSerializerConfig();
             config.setSerializeTransient(true);
             config.setIgnoreSyntheticFields(false);
@@ -261,17 +230,17 @@ final class ExactKryo extends Kryo {
      * Checks that each library collection that was just written or read can still find all its entries, and throws a
      * {@link KryoException} otherwise. Returns the number of collections checked.
      */
-    int checkCollections() {
-        return libraryCollections.check();
+    int verifyLibraryCollections() {
+        return libraryCollections.verifyLookups();
     }
 
     /**
      * Whether all state of the class is in fields that reflection can read, and none is in a superclass from the JDK.
      */
-    static boolean hasOnlyOwnFields(Class<?> type) {
+    static boolean hasOnlyReadableFields(Class<?> type) {
         // Find the nearest superclass from the JDK. Reflection cannot read its fields, so it must have no state.
         Class<?> base = type;
-        while (base != null && !ObjectGraph.isJdk(base)) {
+        while (base != null && !ReflectedClasses.isJdk(base)) {
             base = base.getSuperclass();
         }
         return base != null && STATELESS_BASES.contains(base);
@@ -310,83 +279,6 @@ final class ExactKryo extends Kryo {
         byte[] bytes = allocated == null ? new byte[length] : allocated;
         in.readBytes(bytes);
         return bytes;
-    }
-
-    /** Writes a map. A {@code LinkedHashMap} keeps its order, which is part of its state. Other maps are sorted. */
-    private void writeMap(Output out, Map<Object, Object> map) {
-        if (map instanceof LinkedHashMap<Object, Object> linked) {
-            out.writeBoolean(isAccessOrdered(linked));
-            writeEntries(out, TableEntry.of(map));
-        } else {
-            writeEntries(out, entryOrder.sorted(map));
-        }
-    }
-
-    @SuppressWarnings("nullness:argument") // Kryo writes null too
-    private void writeEntries(Output out, List<TableEntry> entries) {
-        out.writeVarInt(entries.size(), /* optimizePositive= */ true);
-        for (TableEntry entry : entries) {
-            writeClassAndObject(out, entry.key());
-            writeClassAndObject(out, entry.value());
-        }
-    }
-
-    /**
-     * Writes a hash table of Eclipse Collections: first its custom hash function, if it has one, and then its entries.
-     */
-    @SuppressWarnings("nullness:argument") // Kryo writes null too
-    private void writeEclipseTable(Output out, EclipseTable type, Object table) {
-        writeClassAndObject(out, type.hashingStrategy(table));
-        writeEntries(out, entryOrder.sorted(table));
-    }
-
-    private Object readEclipseTable(Input in, EclipseTable type) {
-        Object hashingStrategy = readClassAndObject(in);
-        Object table = type.create(hashingStrategy);
-        // Register the table before its entries are read, since an entry may refer back to it.
-        reference(table);
-        for (int remaining = in.readVarInt(/* optimizePositive= */ true); remaining > 0; remaining--) {
-            type.add(table, new TableEntry(readClassAndObject(in), readClassAndObject(in)));
-        }
-        return table;
-    }
-
-    private Map<Object, Object> readMap(Input in, Class<Map<Object, Object>> type) {
-        Map<Object, Object> map = type.equals(LinkedHashMap.class)
-                ? new LinkedHashMap<>(DEFAULT_CAPACITY, DEFAULT_LOAD_FACTOR, /* accessOrder= */ in.readBoolean())
-                : newInstance(type);
-        reference(map);
-        for (int remaining = in.readVarInt(/* optimizePositive= */ true); remaining > 0; remaining--) {
-            map.put(readClassAndObject(in), readClassAndObject(in));
-        }
-        return map;
-    }
-
-    /**
-     * Whether a lookup moves an entry to the end of the map. There is no getter for this, so it is tried on a clone.
-     */
-    private static boolean isAccessOrdered(LinkedHashMap<Object, Object> map) {
-        Map<Object, Object> clone = (Map<Object, Object>) map.clone();
-        clone.clear();
-        clone.put("first", "");
-        clone.put("second", "");
-        clone.get("first");
-        return clone.keySet().iterator().next().equals("second");
-    }
-
-    @SuppressWarnings("nullness:argument") // Kryo writes null too
-    private void writeSet(Output out, Set<Object> set) {
-        out.writeVarInt(set.size(), /* optimizePositive= */ true);
-        entryOrder.sorted(set).forEach(entry -> writeClassAndObject(out, entry.key()));
-    }
-
-    private Set<Object> readSet(Input in) {
-        Set<Object> set = new HashSet<>();
-        reference(set);
-        for (int remaining = in.readVarInt(/* optimizePositive= */ true); remaining > 0; remaining--) {
-            set.add(readClassAndObject(in));
-        }
-        return set;
     }
 
     private static ReentrantLock readReentrantLock(Input in) {

@@ -4,6 +4,9 @@ import com.esotericsoftware.kryo.kryo5.ReferenceResolver;
 import com.esotericsoftware.kryo.kryo5.io.Input;
 import com.esotericsoftware.kryo.kryo5.io.Output;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.design.inspect.graph.JdkInternals;
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.path.shared.TagAccess;
@@ -87,19 +90,19 @@ final class FieldCopier {
      */
     private boolean isStatelessLambda(Object object) {
         Class<?> type = object.getClass();
-        if (ObjectGraph.isJdk(type)) {
+        if (ReflectedClasses.isJdk(type)) {
             return object instanceof Comparator && object instanceof Serializable && capturesNoState(object);
         }
         // The class of a lambda is hidden, and its fields hold what the lambda captures.
         return type.isHidden()
-                && ObjectGraph.fields(type).stream()
-                        .allMatch(field -> isSharedOrValue(ObjectGraph.read(field, object)));
+                && ReflectedClasses.fields(type).stream()
+                        .allMatch(field -> isSharedOrValue(ReflectedClasses.read(field, object)));
     }
 
     /** Looks into a JDK comparator by serialising it, since its fields cannot be read. */
     private boolean capturesNoState(Object comparator) {
         List<Object> parts = new ArrayList<>();
-        ObjectGraph.serialize(comparator, parts::add);
+        JdkInternals.serialize(comparator, parts::add);
         parts.removeIf(StatelessFunctions::isStructure);
         return parts.stream().allMatch(part -> isSharedOrValue(part) || isStatelessLambda(part));
     }
@@ -131,8 +134,8 @@ final class FieldCopier {
         int collections = 0;
         for (Field field : fields) {
             try {
-                kryo.writeClassAndObject(out, ObjectGraph.read(field, design));
-                collections += kryo.checkCollections();
+                kryo.writeClassAndObject(out, ReflectedClasses.read(field, design));
+                collections += kryo.verifyLibraryCollections();
             } catch (RuntimeException | Error e) {
                 throw uncopyable(field, e);
             }
@@ -150,7 +153,7 @@ final class FieldCopier {
         for (Field field : fields) {
             try {
                 field.set(design, kryo.readClassAndObject(in));
-                kryo.checkCollections();
+                kryo.verifyLibraryCollections();
             } catch (IllegalAccessException | RuntimeException | Error e) {
                 throw uncopyable(field, e);
             }

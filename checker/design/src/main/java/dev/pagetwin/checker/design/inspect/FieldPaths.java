@@ -1,6 +1,12 @@
 package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.design.inspect.graph.DirectReferences;
+import dev.pagetwin.checker.design.inspect.graph.EclipseTable;
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph.Place;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
+import dev.pagetwin.checker.design.inspect.graph.TableEntry;
 import java.lang.reflect.Field;
 import java.util.ArrayDeque;
 import java.util.BitSet;
@@ -40,11 +46,11 @@ final class FieldPaths {
         Set<Object> seen = ObjectGraph.identitySet();
         Deque<Named> queue = new ArrayDeque<>();
         BiConsumer<String, @Nullable Object> enqueue = (path, object) -> {
-            if (object != null && !ObjectGraph.isOutside(object, design)) {
+            if (object != null && !ObjectGraph.isOutsideDesignState(object, design)) {
                 queue.add(new Named(path, object));
             }
         };
-        enqueue.accept(field.getName(), ObjectGraph.read(field, design));
+        enqueue.accept(field.getName(), ReflectedClasses.read(field, design));
         while (!queue.isEmpty()) {
             Named next = queue.remove();
             if (visitor.test(next.path(), next.object()) && seen.add(next.object())) {
@@ -58,10 +64,10 @@ final class FieldPaths {
      * Names the first few objects that are at the given places below a field, such as {@code saved[3], saved[7]}, for a
      * leak report.
      */
-    static String entriesAt(Object design, Field field, List<ObjectGraph.Place> places) {
+    static String entriesAt(Object design, Field field, List<Place> places) {
         Set<Object> objects = ObjectGraph.identitySet();
         ObjectGraph.walk(design, field, (place, object) -> {
-            if (places.contains(place) && !ObjectGraph.holdsNothing(object)) {
+            if (places.contains(place) && !ObjectGraph.isEmptyPlaceholder(object)) {
                 objects.add(object);
             }
         });
@@ -96,21 +102,21 @@ final class FieldPaths {
     /** Visits the parts of an object, each with the suffix that leads to it. */
     private static void children(Object object, BiConsumer<String, @Nullable Object> visitor) {
         if (ObjectText.hasFields(object)) {
-            ObjectGraph.fields(object.getClass())
-                    .forEach(field -> visitor.accept("." + field.getName(), ObjectGraph.read(field, object)));
+            ReflectedClasses.fields(object.getClass())
+                    .forEach(field -> visitor.accept("." + field.getName(), ReflectedClasses.read(field, object)));
         } else if (isTable(object)) {
             for (TableEntry entry : TableEntry.of(object)) {
                 // The entry of a set has only a key.
                 visitor.accept(suffix(entry), entry.value() == null ? entry.key() : entry.value());
             }
             // A subclass of a table may have fields of its own.
-            ObjectGraph.addedFields(object)
-                    .forEach(field -> visitor.accept("." + field.getName(), ObjectGraph.read(field, object)));
+            DirectReferences.userFieldsOfContainer(object)
+                    .forEach(field -> visitor.accept("." + field.getName(), ReflectedClasses.read(field, object)));
         } else if (object instanceof BitSet bits) {
             bits.stream().forEach(bit -> visitor.accept("{" + bit + "}", bit));
         } else {
             int[] index = {0};
-            ObjectGraph.children(
+            DirectReferences.forEach(
                     object,
                     (label, child) ->
                             visitor.accept(label.equals("element") ? "[" + index[0]++ + "]" : "." + label, child));

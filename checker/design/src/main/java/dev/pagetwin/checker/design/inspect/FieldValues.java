@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design.inspect;
 
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.code.FieldChange;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
@@ -29,7 +30,7 @@ public final class FieldValues {
     /** Copies the current values. */
     public static FieldValues of(Object design) {
         FieldValues copy = new FieldValues();
-        for (Field field : ObjectGraph.fields(design.getClass())) {
+        for (Field field : ReflectedClasses.fields(design.getClass())) {
             try {
                 FieldPaths.walk(design, field, copy::add);
             } catch (RuntimeException | AssertionError e) {

@@ -1,9 +1,8 @@
 package dev.pagetwin.checker.design.inspect;
 
-import dev.pagetwin.checker.design.inspect.ObjectGraph.Place;
-import dev.pagetwin.checker.design.inspect.SwapWorkload.ReleasePath;
-import dev.pagetwin.checker.design.inspect.SwapWorkload.TagKind;
-import dev.pagetwin.checker.design.inspect.SwapWorkload.Variant;
+import dev.pagetwin.checker.design.inspect.WorkloadVariant.ReleasePath;
+import dev.pagetwin.checker.design.inspect.WorkloadVariant.TagPattern;
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph.Place;
 import dev.pagetwin.impl.arch.ArchHooks;
 import java.util.HashSet;
 import java.util.List;
@@ -32,39 +31,39 @@ final class FixedPools {
     private static final int PAGES = 64;
 
     /**
-     * A pool needs more marks than this to track its pages. {@link PlaceContents#marks} measures how much data a place
-     * holds. A place with fewer marks has only counters, or an entry for each process or frame.
+     * A place with this little data cannot track the pages of a pool. It holds only counters, or an entry for each
+     * process or frame.
      */
-    private static final int FEW_MARKS = 7;
+    private static final int FEW_BITS_OF_DATA = 7;
 
-    private static final List<Variant> VARIANTS = List.of(
-            new Variant(/* shmem= */ false, ReleasePath.ZAP, TagKind.RANDOM, SwapWorkload.REAL_PAGE_GRANULES),
-            new Variant(/* shmem= */ false, ReleasePath.ZAP, TagKind.UNIFORM, SwapWorkload.REAL_PAGE_GRANULES),
-            new Variant(/* shmem= */ true, ReleasePath.ZAP, TagKind.RANDOM, SwapWorkload.REAL_PAGE_GRANULES));
+    private static final List<WorkloadVariant> VARIANTS = List.of(
+            new WorkloadVariant(/* shmem= */ false, ReleasePath.ZAP, TagPattern.RANDOM, WorkloadVariant.REAL_PAGE_GRANULES),
+            new WorkloadVariant(/* shmem= */ false, ReleasePath.ZAP, TagPattern.UNIFORM, WorkloadVariant.REAL_PAGE_GRANULES),
+            new WorkloadVariant(/* shmem= */ true, ReleasePath.ZAP, TagPattern.RANDOM, WorkloadVariant.REAL_PAGE_GRANULES));
 
-    private final Supplier<ArchHooks> designs;
-    private final Variant variant;
+    private final Supplier<ArchHooks> designFactory;
+    private final WorkloadVariant variant;
 
-    private FixedPools(Supplier<ArchHooks> designs, Variant variant) {
-        this.designs = designs;
+    private FixedPools(Supplier<ArchHooks> designFactory, WorkloadVariant variant) {
+        this.designFactory = designFactory;
         this.variant = variant;
     }
 
     /**
      * Returns the places that belong to an allocator of the design.
      *
-     * @param canBeFull whether the design has ever refused a page. Such a design has a limited capacity, and so has no
-     *     cell for each key. Even a wrong counter can then lose capacity
+     * @param hasLimitedCapacity whether the design has ever refused a page. Such a design cannot have a cell for each
+     *     key. It can lose capacity in any place that holds tags or counts pages, even in a single wrong counter
      */
-    static Set<Place> of(Supplier<ArchHooks> designs, boolean canBeFull) {
+    static Set<Place> of(Supplier<ArchHooks> designFactory, boolean hasLimitedCapacity) {
         Set<Place> pools = new HashSet<>();
-        for (Variant variant : VARIANTS) {
-            pools.addAll(new FixedPools(designs, variant).find(canBeFull));
+        for (WorkloadVariant variant : VARIANTS) {
+            pools.addAll(new FixedPools(designFactory, variant).find(hasLimitedCapacity));
         }
         return pools;
     }
 
-    private Set<Place> find(boolean canBeFull) {
+    private Set<Place> find(boolean hasLimitedCapacity) {
         IntUnaryOperator ascending = IntUnaryOperator.identity();
         // The last pages keep their order, so that a scratch buffer, which holds the last page's tags, is not mistaken
         // for a pool.
@@ -76,14 +75,15 @@ final class FixedPools {
         Map<Place, PlaceContents> lastPageOnly = swapOut(1, i -> PAGES - 1, /* firstKey= */ 0, /* firstSeed= */ 0);
         Set<Place> pools = new HashSet<>();
         baseline.forEach((place, contents) -> {
-            if (contents.marks() <= FEW_MARKS && !canBeFull) {
+            if (contents.bitsOfData() <= FEW_BITS_OF_DATA && !hasLimitedCapacity) {
                 return;
             }
-            boolean holdsTags = !Objects.equals(contents, otherTags.get(place));
-            boolean isHandedOut = holdsTags && (canBeFull || !Objects.equals(contents, otherOrder.get(place)));
-            boolean countsPages = !holdsTags
-                    && Objects.equals(contents, otherKeys.get(place))
-                    && !Objects.equals(contents, lastPageOnly.get(place));
+            boolean dependsOnTags = !Objects.equals(contents, otherTags.get(place));
+            boolean dependsOnOrder = !Objects.equals(contents, otherOrder.get(place));
+            boolean dependsOnKeys = !Objects.equals(contents, otherKeys.get(place));
+            boolean dependsOnPageCount = !Objects.equals(contents, lastPageOnly.get(place));
+            boolean isHandedOut = dependsOnTags && (hasLimitedCapacity || dependsOnOrder);
+            boolean countsPages = dependsOnPageCount && !dependsOnTags && !dependsOnKeys;
             if (isHandedOut || countsPages) {
                 pools.add(place);
             }
@@ -99,7 +99,7 @@ final class FixedPools {
      * @param firstSeed the seed of the tags of page 0. Page n has this plus n
      */
     private Map<Place, PlaceContents> swapOut(int pages, IntUnaryOperator order, int firstKey, int firstSeed) {
-        SwapWorkload workload = new SwapWorkload(designs.get(), variant, SwapWorkload.PAGES, /* seed= */ 0);
+        SwapWorkload workload = new SwapWorkload(designFactory.get(), variant, SwapWorkload.PAGES, /* seed= */ 0);
         for (int i = 0; i < pages; i++) {
             int page = order.applyAsInt(i);
             workload.reseed(firstSeed + page);

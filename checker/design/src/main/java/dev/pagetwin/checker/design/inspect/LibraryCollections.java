@@ -5,6 +5,9 @@ import com.esotericsoftware.kryo.kryo5.KryoException;
 import com.esotericsoftware.kryo.kryo5.Serializer;
 import com.esotericsoftware.kryo.kryo5.io.Input;
 import com.esotericsoftware.kryo.kryo5.io.Output;
+import dev.pagetwin.checker.design.inspect.graph.DirectReferences;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
+import dev.pagetwin.checker.design.inspect.graph.TableEntry;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.AbstractMap;
@@ -16,65 +19,70 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The Kryo serializer for the collections of third-party libraries, such as Guava's. Their internals are unknown, so a
- * collection is copied field by field, together with any views of itself that it has cached.
+ * The Kryo serializer for the collections of third-party libraries, such as Guava's. {@link ExactKryo} uses it to save
+ * and load the state of a design. The internals of these collections are unknown, so they are copied field by field.
+ * That needs two precautions:
  *
- * <p>Such a copy of a hash table keeps each key in its old bucket. That is wrong if the key's copy has another hash
- * code, as with identity hash codes. So the caller must call {@link #check} after each write or read, to verify that
- * the tables still find their keys.
+ * <ul>
+ *   <li>A copied hash table keeps each key in its old bucket. The bucket is wrong if the key's copy has another hash
+ *       code, as with identity hash codes. So the caller must call {@link #verifyLookups} after each write or read.
+ *   <li>Many collections count their modifications in a field {@code modCount}, so that a fail-fast iterator can throw
+ *       {@code ConcurrentModificationException}. That field is not copied: it only grows, so no saved state would ever
+ *       equal an earlier one.
+ * </ul>
  */
 final class LibraryCollections extends Serializer<Object> {
     private static final ClassValue<List<Field>> COPIED_FIELDS = new ClassValue<>() {
         @Override
         protected List<Field> computeValue(Class<?> type) {
-            return ObjectGraph.fields(type).stream()
+            return ReflectedClasses.fields(type).stream()
                     .filter(field -> !isModCount(field))
                     .toList();
         }
     };
 
-    /** The collections that were written or read since the last {@link #check}. */
-    private final List<Object> unchecked = new ArrayList<>();
+    /** The collections that were written or read since the last {@link #verifyLookups}. */
+    private final List<Object> unverified = new ArrayList<>();
 
     /**
-     * Whether this serializer handles a class. That includes the user's own subclasses of {@code AbstractMap},
-     * since Kryo's field serializer fails on the fields of that class.
+     * Whether this serializer handles a class. Besides the collections of libraries, it handles every subclass of
+     * {@code AbstractMap}, even the user's own, since Kryo's usual serializer fails on the fields of that JDK class.
      */
     static boolean covers(Class<?> type) {
+        if (isFailFastView(type)) {
+            return false;
+        }
         boolean isCollection = Map.class.isAssignableFrom(type) || Collection.class.isAssignableFrom(type);
-        boolean isLibraryCollection = isCollection && ObjectGraph.isLibrary(type);
-        return (isLibraryCollection || AbstractMap.class.isAssignableFrom(type)) && !watchesModCount(type);
+        boolean isLibraryCollection = isCollection && ReflectedClasses.isLibrary(type);
+        return isLibraryCollection || AbstractMap.class.isAssignableFrom(type);
     }
 
     /**
-     * Whether the field is a collection's count of modifications. It is not copied: only fail-fast iterators read it,
-     * and since it always grows, no state would ever repeat.
+     * Whether the class is a library's iterator or sublist. Such an object remembers the {@code modCount} of its
+     * collection. It cannot be copied, since it would find another count in the collection's copy, and throw.
      */
+    static boolean isFailFastView(Class<?> type) {
+        if (!ReflectedClasses.isLibrary(type)) {
+            return false;
+        }
+        return Iterator.class.isAssignableFrom(type)
+                || ReflectedClasses.fields(type).stream().map(Field::getName).anyMatch("expectedModCount"::equals);
+    }
+
     private static boolean isModCount(Field field) {
-        return ObjectGraph.isLibrary(field.getDeclaringClass())
+        return ReflectedClasses.isLibrary(field.getDeclaringClass())
                 && field.getName().equals("modCount")
                 && Modifier.isTransient(field.getModifiers());
-    }
-
-    /**
-     * Whether the class is a library's iterator or sublist. These cannot be copied: the collection's copy has lost its
-     * count of modifications, so they would report a concurrent modification.
-     */
-    static boolean watchesModCount(Class<?> type) {
-        return ObjectGraph.isLibrary(type)
-                && (Iterator.class.isAssignableFrom(type)
-                        || ObjectGraph.fields(type).stream()
-                                .anyMatch(field -> field.getName().equals("expectedModCount")));
     }
 
     @Override
     @SuppressWarnings("nullness:argument") // Kryo writes null too
     public void write(Kryo kryo, Output out, Object collection) {
         for (Field field : COPIED_FIELDS.get(collection.getClass())) {
-            kryo.writeClassAndObject(out, ObjectGraph.read(field, collection));
+            kryo.writeClassAndObject(out, ReflectedClasses.read(field, collection));
         }
-        if (ObjectGraph.isLibrary(collection.getClass())) {
-            unchecked.add(collection);
+        if (ReflectedClasses.isLibrary(collection.getClass())) {
+            unverified.add(collection);
         }
     }
 
@@ -83,6 +91,7 @@ final class LibraryCollections extends Serializer<Object> {
     @SuppressWarnings("nullness") // Kryo makes no null instance, whatever the wildcard's bound
     public Object read(Kryo kryo, Input in, Class<?> type) {
         Object collection = kryo.newInstance(type);
+        // Register the collection before its fields are read, since a field may refer back to it.
         kryo.reference(collection);
         try {
             for (Field field : COPIED_FIELDS.get(type)) {
@@ -91,28 +100,26 @@ final class LibraryCollections extends Serializer<Object> {
         } catch (IllegalAccessException e) {
             throw new KryoException(e);
         }
-        if (ObjectGraph.isLibrary(type)) {
-            unchecked.add(collection);
+        if (ReflectedClasses.isLibrary(type)) {
+            unverified.add(collection);
         }
         return collection;
     }
 
     /**
-     * Checks that the collections that were just written or read can find all their entries, and returns the number of
-     * collections.
+     * Checks that the collections that were just written or read can find all their entries.
      *
+     * @return the number of collections that were checked
      * @throws KryoException if a collection cannot find an entry
      */
-    int check() {
-        int count = unchecked.size();
-        for (Object table : unchecked) {
-            // A collection may cache a view, such as its entry set, when it is iterated. The leak check iterates it
-            // later. So iterate it now too, or its saved fields would depend on whether that check has run.
-            ObjectGraph.children(table, (label, child) -> {});
-            for (TableEntry entry : TableEntry.of(table)) {
-                if (!canLookUp(table, entry)) {
+    int verifyLookups() {
+        int count = unverified.size();
+        for (Object collection : unverified) {
+            createCachedViews(collection);
+            for (TableEntry entry : TableEntry.of(collection)) {
+                if (!canLookUp(collection, entry)) {
                     throw new KryoException(
-                            "a " + table.getClass().getName() + " that hashes its contents by identity");
+                            "a " + collection.getClass().getName() + " that hashes its contents by identity");
                 }
             }
         }
@@ -120,17 +127,27 @@ final class LibraryCollections extends Serializer<Object> {
         return count;
     }
 
-    private static boolean canLookUp(Object table, TableEntry entry) {
+    /**
+     * Iterates over a collection, only for the side effect: a map may create its entry set at the first iteration, and
+     * cache it in a field. pagetwin's leak check iterates over the design's collections too. Without this call, the
+     * saved fields of equal collections would differ by whether the leak check has already run.
+     */
+    private static void createCachedViews(Object collection) {
+        DirectReferences.forEach(collection, (label, child) -> {});
+    }
+
+    private static boolean canLookUp(Object mapOrSet, TableEntry entry) {
         Object key = entry.key();
         Object value = entry.value();
-        if (table instanceof Map<?, ?> map) {
+        if (mapOrSet instanceof Map<?, ?> map) {
             // A bidirectional map hashes its values too.
             return (key == null || map.containsKey(key)) && (value == null || map.containsValue(value));
         }
-        return key == null || ((Set<?>) table).contains(key);
+        return key == null || ((Set<?>) mapOrSet).contains(key);
     }
 
+    /** Forgets the collections that wait for verification. */
     void reset() {
-        unchecked.clear();
+        unverified.clear();
     }
 }

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.design.inspect;
 
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
+import dev.pagetwin.checker.design.inspect.graph.ObjectHash;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +28,7 @@ final class LockState {
     static long hash(Object design, List<Class<?>> classes) {
         List<Object> objects = new ArrayList<>(classes);
         objects.add(design);
-        List<Field> fields = new ArrayList<>(ObjectGraph.fields(design.getClass()));
+        List<Field> fields = new ArrayList<>(ReflectedClasses.fields(design.getClass()));
         classes.forEach(type -> fields.addAll(StaticState.fields(type)));
         fields.forEach(field -> ObjectGraph.walk(design, field, (place, object) -> objects.add(object)));
         long hash = 0;
@@ -42,6 +45,6 @@ final class LockState {
      */
     private static int valueOf(Object object) {
         boolean isLock = object.getClass().getPackageName().equals(Lock.class.getPackageName());
-        return isLock ? object.toString().hashCode() : ObjectGraph.shallowHash(object);
+        return isLock ? object.toString().hashCode() : ObjectHash.shallow(object);
     }
 }

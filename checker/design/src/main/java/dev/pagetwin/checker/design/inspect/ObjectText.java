@@ -2,6 +2,8 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.common.report.Text;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
 import java.lang.reflect.Array;
@@ -51,9 +53,9 @@ public final class ObjectText {
         }
         List<String> parts = new ArrayList<>();
         if (depth > 0 && hasFields(object)) {
-            ObjectGraph.fields(object.getClass())
+            ReflectedClasses.fields(object.getClass())
                     .forEach(
-                            field -> parts.add(field.getName() + "=" + of(ObjectGraph.read(field, object), depth - 1)));
+                            field -> parts.add(field.getName() + "=" + of(ReflectedClasses.read(field, object), depth - 1)));
         } else if (depth > 0 && object instanceof List<?> list) {
             list.forEach(element -> parts.add(of(element, depth - 1)));
         }
@@ -103,7 +105,7 @@ public final class ObjectText {
                 || object instanceof AtomicBoolean
                 || object instanceof AtomicIntegerArray
                 || object instanceof AtomicLongArray;
-        return object instanceof Enum || (printsValue && ObjectGraph.isJdk(object.getClass()));
+        return object instanceof Enum || (printsValue && ReflectedClasses.isJdk(object.getClass()));
     }
 
     /**
@@ -123,7 +125,7 @@ public final class ObjectText {
                 || object instanceof RichIterable
                 || object instanceof PrimitiveIterable;
         return (userWritten || !container)
-                && !ObjectGraph.isOutside(object, /* design= */ null)
-                && !ObjectGraph.fields(object.getClass()).isEmpty();
+                && !ObjectGraph.isOutsideDesignState(object, /* design= */ null)
+                && !ReflectedClasses.fields(object.getClass()).isEmpty();
     }
 }

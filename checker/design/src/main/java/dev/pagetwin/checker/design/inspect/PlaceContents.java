@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.design.inspect;
 
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
+import dev.pagetwin.checker.design.inspect.graph.ObjectHash;
 import java.io.ByteArrayOutputStream;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
@@ -11,10 +13,10 @@ import java.util.BitSet;
  * summaries to learn whether a place depends on the pages' tags, slots or order.
  *
  * @param hash a hash of the objects' values and their order
- * @param marks a measure of how much the place records. An ordinary object counts once. A bit set or an array of
+ * @param bitsOfData roughly how much the place records. An ordinary object counts once. A bit set or an array of
  *     integers counts once for each bit that is set, since it may be an allocation bitmap
  */
-record PlaceContents(long hash, long marks) {
+record PlaceContents(long hash, long bitsOfData) {
     private static final int HASH_MULTIPLIER = 1_000_003;
 
     /** The contents of a single object, without the objects that it refers to. */
@@ -24,10 +26,10 @@ record PlaceContents(long hash, long marks) {
         if (value instanceof BitSet bits) {
             return new PlaceContents(Arrays.hashCode(bits.stream().toArray()), bits.cardinality());
         }
-        return new PlaceContents(ObjectGraph.shallowHash(object), countMarks(object));
+        return new PlaceContents(ObjectHash.shallow(object), countBitsOfData(object));
     }
 
-    private static long countMarks(Object object) {
+    private static long countBitsOfData(Object object) {
         if (object instanceof byte[] bytes) {
             return BitSet.valueOf(bytes).cardinality();
         }
@@ -37,7 +39,7 @@ record PlaceContents(long hash, long marks) {
         if (object instanceof ByteArrayOutputStream stream) {
             return stream.size();
         }
-        if (ObjectGraph.holdsNothing(object)) {
+        if (ObjectGraph.isEmptyPlaceholder(object)) {
             return 0;
         }
         if (object instanceof ByteBuffer buffer) {
@@ -50,19 +52,19 @@ record PlaceContents(long hash, long marks) {
             return 1;
         }
         // What remains is an array of booleans or integers.
-        long marks = 0;
+        long bitsOfData = 0;
         for (int i = 0; i < Array.getLength(object); i++) {
             if (object instanceof boolean[] flags) {
-                marks += flags[i] ? 1 : 0;
+                bitsOfData += flags[i] ? 1 : 0;
             } else {
-                marks += Long.bitCount(Array.getLong(object, i));
+                bitsOfData += Long.bitCount(Array.getLong(object, i));
             }
         }
-        return marks;
+        return bitsOfData;
     }
 
     /** Combines these contents with those of the next object at the same place. */
     PlaceContents followedBy(PlaceContents next) {
-        return new PlaceContents(hash * HASH_MULTIPLIER + next.hash, marks + next.marks);
+        return new PlaceContents(hash * HASH_MULTIPLIER + next.hash, bitsOfData + next.bitsOfData);
     }
 }

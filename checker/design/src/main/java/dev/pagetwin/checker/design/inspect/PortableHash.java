@@ -1,5 +1,11 @@
 package dev.pagetwin.checker.design.inspect;
 
+import dev.pagetwin.checker.design.inspect.graph.DirectReferences;
+import dev.pagetwin.checker.design.inspect.graph.Loggers;
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
+import dev.pagetwin.checker.design.inspect.graph.ObjectHash;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
+import dev.pagetwin.checker.design.inspect.graph.TableEntry;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -63,13 +69,13 @@ final class PortableHash {
         boolean ordered = parent instanceof LinkedHashMap || parent instanceof LinkedHashSet;
         if (!ordered && (parent instanceof Map || parent instanceof Set)) {
             for (TableEntry entry : TableEntry.of(parent)) {
-                long label = ObjectGraph.hash(entry.key(), null);
+                long label = ObjectHash.deep(entry.key(), null);
                 visitor.accept(entry.key(), label);
                 visitor.accept(entry.value(), ~label);
             }
         } else {
             long[] position = {0};
-            ObjectGraph.children(parent, (name, child) -> visitor.accept(child, position[0]++));
+            DirectReferences.forEach(parent, (name, child) -> visitor.accept(child, position[0]++));
         }
     }
 
@@ -83,11 +89,11 @@ final class PortableHash {
         boolean isHolder = object instanceof AtomicReference
                 || object instanceof AtomicReferenceArray
                 || object instanceof Optional;
-        if (ObjectGraph.isJdk(type) && ObjectGraph.isOpaque(object) && !type.isHidden() && !isHolder) {
+        if (ReflectedClasses.isJdk(type) && DirectReferences.mayHideReferences(object) && !type.isHidden() && !isHolder) {
             // The fields of a Duration or a Pattern cannot be read, but are printed.
             text += object.toString().replaceAll(IDENTITY_HASH, "");
         }
-        return mix(text.hashCode(), ObjectGraph.shallowHash(object));
+        return mix(text.hashCode(), ObjectHash.shallow(object));
     }
 
     /** Combines two hashes. {@link SplittableRandom} only serves to mix the bits. */

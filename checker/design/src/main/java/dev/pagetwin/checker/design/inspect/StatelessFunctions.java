@@ -6,6 +6,9 @@ import com.esotericsoftware.kryo.kryo5.Serializer;
 import com.esotericsoftware.kryo.kryo5.io.Input;
 import com.esotericsoftware.kryo.kryo5.io.Output;
 import com.esotericsoftware.kryo.kryo5.util.Util;
+import dev.pagetwin.checker.design.inspect.graph.JdkInternals;
+import dev.pagetwin.checker.design.inspect.graph.Loggers;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import java.io.Serializable;
 import java.lang.invoke.SerializedLambda;
 import java.nio.charset.StandardCharsets;
@@ -47,13 +50,13 @@ final class StatelessFunctions extends Serializer<Object> {
     }
 
     private static boolean isJdkComparator(Class<?> type) {
-        return ObjectGraph.isJdk(type) && Comparator.class.isAssignableFrom(type) && !type.isEnum();
+        return ReflectedClasses.isJdk(type) && Comparator.class.isAssignableFrom(type) && !type.isEnum();
     }
 
     /** Whether the class is a lambda from outside the JDK, or an ordinary class without any state. */
     private static boolean isLambdaOrFieldless(Class<?> type) {
-        return !ObjectGraph.isJdk(type)
-                && (type.isHidden() || (ObjectGraph.fields(type).isEmpty() && ExactKryo.hasOnlyOwnFields(type)));
+        return !ReflectedClasses.isJdk(type)
+                && (type.isHidden() || (ReflectedClasses.fields(type).isEmpty() && ExactKryo.hasOnlyReadableFields(type)));
     }
 
     /** @throws KryoException if the function has state */
@@ -94,9 +97,9 @@ final class StatelessFunctions extends Serializer<Object> {
         if (Loggers.isLogger(type)) {
             parts.add(Loggers.name(object));
         } else if (isLambdaOrFieldless(type)) {
-            ObjectGraph.fields(type).forEach(field -> parts.add(name(ObjectGraph.read(field, object))));
+            ReflectedClasses.fields(type).forEach(field -> parts.add(name(ReflectedClasses.read(field, object))));
         } else if (covers(type) && object instanceof Serializable) {
-            byte[] structure = ObjectGraph.serialize(object, part -> {
+            byte[] structure = JdkInternals.serialize(object, part -> {
                 if (!isStructure(part)) {
                     parts.add(name(part));
                 }
@@ -113,6 +116,6 @@ final class StatelessFunctions extends Serializer<Object> {
     static boolean isStructure(Object part) {
         return part instanceof SerializedLambda
                 || part.getClass() == Object[].class
-                || (part instanceof Comparator && ObjectGraph.isJdk(part.getClass()));
+                || (part instanceof Comparator && ReflectedClasses.isJdk(part.getClass()));
     }
 }

@@ -1,6 +1,9 @@
 package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
+import dev.pagetwin.checker.design.inspect.graph.ObjectHash;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.Collection;
@@ -31,7 +34,7 @@ final class StaticState {
      * The static fields that the author of a class wrote. Those of the compiler and of coverage tools are synthetic.
      */
     static List<Field> fields(Class<?> type) {
-        return ObjectGraph.isJdk(type)
+        return ReflectedClasses.isJdk(type)
                 ? List.of()
                 : Stream.of(type.getDeclaredFields())
                         .filter(field -> Modifier.isStatic(field.getModifiers())
@@ -70,7 +73,7 @@ final class StaticState {
 
     private static long hash(Field field) {
         try {
-            return ObjectGraph.hash(ObjectGraph.read(field, field.getDeclaringClass()), null);
+            return ObjectHash.deep(ReflectedClasses.read(field, field.getDeclaringClass()), null);
         } catch (ConcurrentModificationException e) {
             throw changed(field);
         }

@@ -1,25 +1,21 @@
 package dev.pagetwin.checker.design.inspect;
 
-import com.esotericsoftware.kryo.kryo5.util.Util;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.design.inspect.graph.DirectReferences;
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
+import dev.pagetwin.checker.design.inspect.graph.TableEntry;
 import dev.pagetwin.checker.design.lines.StaticReads;
-import dev.pagetwin.checker.model.guard.HangDetector;
-import dev.pagetwin.checker.model.guard.Thrown;
 import java.lang.reflect.Field;
 import java.lang.reflect.InaccessibleObjectException;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -64,29 +60,15 @@ public final class TestStatics {
      */
     public static TestStatics of(
             StaticReads code, ClassLoader test, ClassLoader fresh, Collection<Class<?>> inspected) {
-        // 1. Collect the fresh copy of each field that the design's code reads. A field is a cache if every read of it
-        // goes on to call computeIfAbsent.
-        Map<Field, Boolean> isCacheByField = new TreeMap<>(Comparator.comparing(Field::toString));
-        for (StaticReads.Read read : code.reads()) {
-            staticFieldsOf(read.className(), fresh).stream()
-                    .filter(field -> field.getName().equals(read.field()))
-                    .forEach(field -> isCacheByField.merge(field, read.asCache(), Boolean::logicalAnd));
-        }
-        // 2. For the classes whose bytecode was not searched, add every field that could be a setting.
-        for (String className : unsearchedClasses(code, inspected)) {
-            staticFieldsOf(className, fresh).stream()
-                    .filter(TestStatics::mayBeSetting)
-                    .forEach(field -> isCacheByField.put(field, /* isCache= */ false));
-        }
-        // 3. Decide for each field which values of the test's copy count as unset.
+        Map<Field, Boolean> isCacheByField = SettableStatics.find(code, fresh, inspected);
         Map<Field, Predicate<@Nullable Object>> isUnsetByField = new LinkedHashMap<>();
-        isCacheByField.forEach((field, isCache) -> {
-            refuseReplaceableLambda(field);
-            Field inspectedCopy = findInspectedCopy(field, inspected);
-            boolean designHasLoadedClass = !inspectedCopy.equals(field);
+        isCacheByField.forEach((freshCopy, isCache) -> {
+            refuseReplaceableLambda(freshCopy);
+            Field inspectedCopy = findInspectedCopy(freshCopy, inspected);
+            boolean designHasLoadedClass = !inspectedCopy.equals(freshCopy);
             boolean isUsedCache = isCache && designHasLoadedClass;
-            Field testCopy = copyIn(test, field);
-            isUnsetByField.put(testCopy, unsetValues(read(field), read(inspectedCopy), isUsedCache));
+            Field testCopy = copyIn(test, freshCopy);
+            isUnsetByField.put(testCopy, acceptUnsetValues(read(freshCopy), read(inspectedCopy), isUsedCache));
         });
         return new TestStatics(isUnsetByField);
     }
@@ -117,19 +99,17 @@ public final class TestStatics {
     /**
      * Returns a predicate that accepts the values of a field that count as unset.
      *
-     * @param initial the value of the fresh copy
-     * @param used the value of the inspected copy
      * @param isCache whether the design has used the field, and only through {@code computeIfAbsent}
      */
-    private static Predicate<@Nullable Object> unsetValues(
-            @Nullable Object initial, @Nullable Object used, boolean isCache) {
+    private static Predicate<@Nullable Object> acceptUnsetValues(
+            @Nullable Object freshValue, @Nullable Object inspectedValue, boolean isCache) {
         // A cache starts empty, and the test may have filled its copy simply by running the design. The two caches may
         // thus have different keys, so compare them entry by entry.
-        if (isCache && initial instanceof Map<?, ?> map && map.isEmpty() && used != null) {
-            Map<Long, Long> computed = entryHashes(used);
+        if (isCache && freshValue instanceof Map<?, ?> map && map.isEmpty() && inspectedValue != null) {
+            Map<Long, Long> computed = entryHashes(inspectedValue);
             return value -> value != null && agreesOnCommonKeys(entryHashes(value), computed);
         }
-        List<Long> defaults = List.of(PortableHash.of(initial), PortableHash.of(used));
+        List<Long> defaults = List.of(PortableHash.of(freshValue), PortableHash.of(inspectedValue));
         return value -> defaults.contains(PortableHash.of(value));
     }
 
@@ -153,94 +133,6 @@ public final class TestStatics {
         Map<Long, Long> entries = new HashMap<>();
         TableEntry.of(map).forEach(entry -> entries.put(PortableHash.of(entry.key()), PortableHash.of(entry.value())));
         return entries;
-    }
-
-    /**
-     * The classes that the design uses, but whose code was not searched for reads of static fields: libraries, and
-     * classes that it loads by name. The design may be a nested class, often of the test class. The enclosing class is
-     * left out, since the JVM loads it but none of its code runs.
-     */
-    private static Set<String> unsearchedClasses(StaticReads code, Collection<Class<?>> inspected) {
-        Set<String> names = new TreeSet<>(code.calledClasses());
-
-        inspected.forEach(type -> names.add(type.getName()));
-        for (String searched : code.ownClasses()) {
-            names.remove(searched);
-            // Also remove the enclosing classes. A nested class is named Outer$Nested.
-            names.removeIf(name -> searched.startsWith(name + "$"));
-        }
-        return names;
-    }
-
-    /**
-     * Whether a test could use this field of an unsearched class to configure it. Three kinds of field cannot be
-     * settings: constants, final weak maps (these are caches), and fields with a $ in their name (tools add these).
-     */
-    private static boolean mayBeSetting(Field field) {
-        boolean isCache = read(field) instanceof WeakHashMap;
-        boolean isAddedByTool = field.getName().contains("$");
-        if (isAddedByTool) {
-            return false;
-        }
-        boolean isConstantOrCache = isFinal(field) && (isCache || holdsOnlyConstants(field));
-        return !isConstantOrCache;
-    }
-
-    /**
-     * Whether every object that is reachable from the field is immutable. No test can change such a value, though it
-     * may differ between two loads, as a random salt does.
-     */
-    private static boolean holdsOnlyConstants(Field field) {
-        List<Object> parts = new ArrayList<>();
-        ObjectGraph.walk(field.getDeclaringClass(), field, (place, part) -> parts.add(part));
-        return parts.stream().allMatch(part -> isImmutable(part.getClass()));
-    }
-
-    /**
-     * Whether the class is {@code String}, a boxed primitive, or a class outside the JDK whose fields are all final.
-     */
-    private static boolean isImmutable(Class<?> type) {
-        if (ObjectGraph.isJdk(type)) {
-            return type == String.class || Util.isWrapperClass(type);
-        }
-        boolean isContainer =
-                type.isArray() || Map.class.isAssignableFrom(type) || Iterable.class.isAssignableFrom(type);
-        return !isContainer
-                && ExactKryo.hasOnlyOwnFields(type)
-                && ObjectGraph.fields(type).stream().allMatch(TestStatics::isFinal);
-    }
-
-    /** The static fields of a reloaded class, including its inherited fields. */
-    private static List<Field> staticFieldsOf(String className, ClassLoader fresh) {
-        try {
-            return collectStaticFields(Class.forName(className, /* initialize= */ false, fresh), fresh);
-        } catch (ClassNotFoundException | LinkageError | AssertionError | Unsupported e) {
-            // The design meets the same error if it ever uses the class, so it never reads these fields.
-            return List.of();
-        } finally {
-            // A static initialiser may have used up the budget of work with which endless loops are detected.
-            HangDetector.begin();
-        }
-    }
-
-    /**
-     * Initialises a class, and returns the static fields of the class and of its supertypes. Only classes of the user
-     * and of the user's libraries count, since the classes of the JDK and of pagetwin are not reloaded.
-     */
-    private static List<Field> collectStaticFields(@Nullable Class<?> type, ClassLoader fresh)
-            throws ClassNotFoundException {
-        if (type == null || !(isUserClass(type) || ObjectGraph.isLibrary(type))) {
-            return List.of();
-        }
-        // The static initialiser gets a new budget of work, so that an endless loop in it is detected.
-        HangDetector.begin();
-        List<Field> fields =
-                new ArrayList<>(StaticState.fields(Class.forName(type.getName(), /* initialize= */ true, fresh)));
-        fields.addAll(collectStaticFields(type.getSuperclass(), fresh));
-        for (Class<?> implemented : type.getInterfaces()) {
-            fields.addAll(collectStaticFields(implemented, fresh));
-        }
-        return fields;
     }
 
     /** Returns the copy of a field in another class loader. */
@@ -268,22 +160,22 @@ public final class TestStatics {
         }
         ObjectGraph.walk(field.getDeclaringClass(), field, (place, object) -> {
             if (isMutableContainer(object)) {
-                ObjectGraph.children(object, (label, child) -> {
+                DirectReferences.forEach(object, (label, child) -> {
                     // The comparator of a sorted collection cannot be replaced.
                     if (!label.equals("comparator")) {
                         replaceable.add(child);
                     }
                 });
-            } else if (isUserClass(object.getClass())) {
-                ObjectGraph.fields(object.getClass()).stream()
+            } else if (ReflectedClasses.isUserClass(object.getClass())) {
+                ReflectedClasses.fields(object.getClass()).stream()
                         .filter(part -> !isFinal(part))
-                        .forEach(part -> replaceable.add(ObjectGraph.read(part, object)));
+                        .forEach(part -> replaceable.add(ReflectedClasses.read(part, object)));
             }
         });
         // The class of a lambda is a hidden class.
         boolean hasLambda = replaceable.stream()
                 .anyMatch(value -> value != null && value.getClass().isHidden());
-        if (isUserClass(field.getDeclaringClass()) && hasLambda) {
+        if (ReflectedClasses.isUserClass(field.getDeclaringClass()) && hasLambda) {
             throw refusal(
                     field,
                     "the test may have replaced this static lambda, which is not in a final field or an immutable collection");
@@ -300,17 +192,12 @@ public final class TestStatics {
         return isContainer && !object.getClass().getName().contains("Immutable");
     }
 
-    /** Whether the class belongs to the user's design, and not to a library, pagetwin or the JDK. */
-    private static boolean isUserClass(Class<?> type) {
-        return Thrown.isForeign(type);
-    }
-
     private static boolean isFinal(Field field) {
         return Modifier.isFinal(field.getModifiers());
     }
 
     private static @Nullable Object read(Field field) {
-        return ObjectGraph.read(field, field.getDeclaringClass());
+        return ReflectedClasses.read(field, field.getDeclaringClass());
     }
 
     private static String name(Field field) {

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.design.inspect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.DesignHooks;
@@ -88,7 +89,7 @@ class FieldCopierTest {
 
     private static FieldCopier copier(Holder holder) {
         Kernel kernel = Designs.reference().boot(Presets.get("tiny-swap").bounds());
-        return new FieldCopier(holder, ObjectGraph.fields(Holder.class), kernel.tagAccess(), List.of(), List.of());
+        return new FieldCopier(holder, ReflectedClasses.fields(Holder.class), kernel.tagAccess(), List.of(), List.of());
     }
 
     @ParameterizedTest

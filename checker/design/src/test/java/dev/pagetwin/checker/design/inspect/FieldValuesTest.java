@@ -2,6 +2,8 @@ package dev.pagetwin.checker.design.inspect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph.Place;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
 import dev.pagetwin.checker.model.code.FieldChange;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
@@ -68,10 +70,10 @@ class FieldValuesTest {
     }
 
     private String leaked(String name, String path) {
-        Field field = ObjectGraph.fields(Store.class).stream()
+        Field field = ReflectedClasses.fields(Store.class).stream()
                 .filter(candidate -> candidate.getName().equals(name))
                 .findFirst()
                 .orElseThrow();
-        return FieldPaths.entriesAt(store, field, List.of(new ObjectGraph.Place(field, path)));
+        return FieldPaths.entriesAt(store, field, List.of(new Place(field, path)));
     }
 }

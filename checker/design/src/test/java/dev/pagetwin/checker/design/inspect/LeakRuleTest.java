@@ -34,9 +34,9 @@ class LeakRuleTest {
     /** Following the growth to its end in each workload, with three walks in each round, would visit millions. */
     @Test
     void aListThatGrowsForEverIsFollowedOnlyOnce() {
-        LeakRule rule = LeakRule.learn(Appends::new, /* triesLocks= */ false, failure -> fail(failure));
+        LeakRule rule = LeakRuleLearner.learn(Appends::new, /* triesLocks= */ false, failure -> fail(failure));
 
-        assertThat(rule.leaking()).extracting(Field::getName).containsExactly("history");
+        assertThat(rule.fieldsLeakingInTrials()).extracting(Field::getName).containsExactly("history");
         assertThat(ELEMENTS_VISITED).hasValueBetween(1, 500_000);
     }
 }

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.design.inspect;
+package dev.pagetwin.checker.design.inspect.graph;
 
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
@@ -12,7 +12,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.api.block.HashingStrategy;
 
 /**
- * Reads and rebuilds the hash tables of the Eclipse Collections library, for {@link ExactKryo}. One instance stands for
+ * Reads and rebuilds the hash tables of the Eclipse Collections library, for {@code ExactKryo}. One instance stands for
  * one class of table, such as {@code IntObjectHashMap}.
  *
  * <p>Such a table cannot be copied field by field. That would leave keys with identity hash codes in the wrong buckets,
@@ -21,7 +21,7 @@ import org.eclipse.collections.api.block.HashingStrategy;
  *
  * <p>The tables of primitives share their methods' names but no interface, so the methods are called by reflection.
  */
-final class EclipseTable {
+public final class EclipseTable {
     /**
      * Matches the tables' class names, such as {@code UnifiedMap}, {@code IntHashSet} and
      * {@code IntObjectHashMap}.
@@ -54,12 +54,12 @@ final class EclipseTable {
     }
 
     /** Returns null if the class is not a hash table of Eclipse Collections. */
-    static @Nullable EclipseTable of(Class<?> type) {
+    public static @Nullable EclipseTable of(Class<?> type) {
         return BY_CLASS.get(type).orElse(null);
     }
 
     /** Whether the class maps objects to primitive values. */
-    static boolean hasObjectKeys(Class<?> type) {
+    public static boolean hasObjectKeys(Class<?> type) {
         return of(type) != null && type.getSimpleName().startsWith("Object");
     }
 
@@ -67,12 +67,12 @@ final class EclipseTable {
     List<TableEntry> primitiveEntries(Object table) {
         List<TableEntry> entries = new ArrayList<>();
         if (isMap) {
-            for (Object pair : (Iterable<?>) get(table, "keyValuesView")) {
+            for (Object pair : (Iterable<?>) callGetter(table, "keyValuesView")) {
                 // In a pair of this library, getOne is the key and getTwo is the value.
-                entries.add(new TableEntry(get(pair, "getOne"), get(pair, "getTwo")));
+                entries.add(new TableEntry(callGetter(pair, "getOne"), callGetter(pair, "getTwo")));
             }
         } else {
-            Object elements = get(table, "toArray");
+            Object elements = callGetter(table, "toArray");
             for (int i = 0; i < Array.getLength(elements); i++) {
                 entries.add(new TableEntry(Array.get(elements, i), /* value= */ null));
             }
@@ -80,19 +80,22 @@ final class EclipseTable {
         return entries;
     }
 
-    /** Null if the table uses its keys' own hash codes. */
-    @Nullable
-    Object hashingStrategy(Object table) {
-        for (Field field : ObjectGraph.fields(type)) {
+    /** The custom hash function of a table; null if the table uses its keys' own hash codes. */
+    public @Nullable Object hashingStrategy(Object table) {
+        for (Field field : ReflectedClasses.fields(type)) {
             if (field.getType() == HashingStrategy.class) {
-                return ObjectGraph.read(field, table);
+                return ReflectedClasses.read(field, table);
             }
         }
         return null;
     }
 
-    /** Creates an empty table of this class. */
-    Object create(@Nullable Object hashingStrategy) {
+    /**
+     * Creates an empty table of this class.
+     *
+     * @throws IllegalStateException if the class has no suitable constructor
+     */
+    public Object create(@Nullable Object hashingStrategy) {
         try {
             return hashingStrategy == null
                     ? type.getConstructor().newInstance()
@@ -102,8 +105,13 @@ final class EclipseTable {
         }
     }
 
+    /**
+     * Adds an entry to a table of this class.
+     *
+     * @throws IllegalStateException if the key cannot be hashed
+     */
     @SuppressWarnings("nullness:argument") // the tables take null
-    void add(Object table, TableEntry entry) {
+    public void add(Object table, TableEntry entry) {
         try {
             if (isMap) {
                 insert.invoke(table, entry.key(), entry.value());
@@ -116,7 +124,7 @@ final class EclipseTable {
     }
 
     @SuppressWarnings("nullness") // only a key or value can be null, and TableEntry allows that
-    private static Object get(@Nullable Object owner, String getter) {
+    private static Object callGetter(@Nullable Object owner, String getter) {
         try {
             Method method = owner.getClass().getMethod(getter);
             method.setAccessible(true);

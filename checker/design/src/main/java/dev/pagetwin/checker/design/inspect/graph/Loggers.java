@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.design.inspect;
+package dev.pagetwin.checker.design.inspect.graph;
 
 import java.lang.reflect.Method;
 import java.util.List;
@@ -20,7 +20,7 @@ public final class Loggers {
     private static final ClassValue<Boolean> IS_LOGGER = new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
-            if (ObjectGraph.isJdk(type)) {
+            if (ReflectedClasses.isJdk(type)) {
                 return java.util.logging.Logger.class.isAssignableFrom(type)
                         || System.Logger.class.isAssignableFrom(type);
             }
@@ -39,12 +39,12 @@ public final class Loggers {
      * Whether the class is a logger, or a marker for log messages. A subclass that the user wrote is not: it may have
      * state.
      */
-    static boolean isLogger(Class<?> type) {
+    public static boolean isLogger(Class<?> type) {
         return IS_LOGGER.get(type);
     }
 
     /** The logger's name; empty if it does not tell one. The frameworks have no common interface. */
-    static String name(Object logger) {
+    public static String name(Object logger) {
         if (logger instanceof System.Logger system) {
             return system.getName();
         }

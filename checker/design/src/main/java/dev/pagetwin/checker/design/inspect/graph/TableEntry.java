@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.design.inspect;
+package dev.pagetwin.checker.design.inspect.graph;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -7,9 +7,9 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A key and its value in a map, or an element of a set with the value null. */
-record TableEntry(@Nullable Object key, @Nullable Object value) {
+public record TableEntry(@Nullable Object key, @Nullable Object value) {
     /** The entries of a map or set, in the order of iteration; none for any other object. */
-    static List<TableEntry> of(Object table) {
+    public static List<TableEntry> of(Object table) {
         List<TableEntry> entries = new ArrayList<>();
         EclipseTable eclipse = EclipseTable.of(table.getClass());
         if (table instanceof Map<?, ?> map) {

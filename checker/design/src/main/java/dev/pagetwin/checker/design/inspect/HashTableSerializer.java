@@ -1,0 +1,162 @@
+package dev.pagetwin.checker.design.inspect;
+
+import com.esotericsoftware.kryo.kryo5.Kryo;
+import com.esotericsoftware.kryo.kryo5.Serializer;
+import com.esotericsoftware.kryo.kryo5.io.Input;
+import com.esotericsoftware.kryo.kryo5.io.Output;
+import dev.pagetwin.checker.design.inspect.graph.EclipseTable;
+import dev.pagetwin.checker.design.inspect.graph.TableEntry;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The Kryo serializer for the hash tables of the JDK and of the library Eclipse Collections. It writes a table as its
+ * entries, and builds a new table from them when reading.
+ *
+ * <p>An exhaustive search compares saved states by their bytes, so equal tables must give equal bytes. The entries are
+ * therefore sorted by an {@link EntryOrder} before they are written.
+ */
+@SuppressWarnings("unchecked") // Kryo hands over each table as an Object
+final class HashTableSerializer extends Serializer<Object> {
+    /** The maps that {@link #writeMap} writes. */
+    private static final Set<Class<?>> HASH_MAPS =
+            Set.of(HashMap.class, LinkedHashMap.class, ConcurrentHashMap.class, IdentityHashMap.class);
+
+    /** The JDK's hash tables whose order of iteration is not part of their state. */
+    private static final Set<Class<?>> UNORDERED =
+            Set.of(HashSet.class, HashMap.class, ConcurrentHashMap.class, IdentityHashMap.class);
+
+    // The JDK's defaults. The constructor of LinkedHashMap that takes the access order needs them too.
+    private static final int DEFAULT_CAPACITY = 16;
+    private static final float DEFAULT_LOAD_FACTOR = 0.75f;
+
+    private final EntryOrder entryOrder;
+
+    HashTableSerializer(EntryOrder entryOrder) {
+        this.entryOrder = entryOrder;
+    }
+
+    /** Whether this serializer handles a class. */
+    static boolean covers(Class<?> type) {
+        return HASH_MAPS.contains(type) || type == HashSet.class || EclipseTable.of(type) != null;
+    }
+
+    /** Whether the class is a hash table whose order is not saved. */
+    static boolean isUnordered(Class<?> type) {
+        return UNORDERED.contains(type) || EclipseTable.of(type) != null;
+    }
+
+    @Override
+    public void write(Kryo kryo, Output out, Object table) {
+        Class<?> type = table.getClass();
+        if (HASH_MAPS.contains(type)) {
+            writeMap(kryo, out, (Map<Object, Object>) table);
+        } else if (type == HashSet.class) {
+            writeSet(kryo, out, (Set<Object>) table);
+        } else {
+            writeEclipseTable(kryo, out, eclipseTableOf(type), table);
+        }
+    }
+
+    @Override
+    public Object read(Kryo kryo, Input in, Class<?> type) {
+        if (HASH_MAPS.contains(type)) {
+            return readMap(kryo, in, (Class<Map<Object, Object>>) type);
+        }
+        if (type == HashSet.class) {
+            return readSet(kryo, in);
+        }
+        return readEclipseTable(kryo, in, eclipseTableOf(type));
+    }
+
+    private static EclipseTable eclipseTableOf(Class<?> type) {
+        EclipseTable table = EclipseTable.of(type);
+        if (table == null) {
+            throw new IllegalArgumentException(type + " is not a hash table");
+        }
+        return table;
+    }
+
+    /** Writes a map. A {@code LinkedHashMap} keeps its order, which is part of its state. Other maps are sorted. */
+    private void writeMap(Kryo kryo, Output out, Map<Object, Object> map) {
+        if (map instanceof LinkedHashMap<Object, Object> linked) {
+            out.writeBoolean(isAccessOrdered(linked));
+            writeEntries(kryo, out, TableEntry.of(map));
+        } else {
+            writeEntries(kryo, out, entryOrder.sorted(map));
+        }
+    }
+
+    /**
+     * Whether a lookup moves an entry to the end of the map. There is no getter for this, so it is tried on a clone.
+     */
+    private static boolean isAccessOrdered(LinkedHashMap<Object, Object> map) {
+        Map<Object, Object> clone = (Map<Object, Object>) map.clone();
+        clone.clear();
+        clone.put("first", "");
+        clone.put("second", "");
+        clone.get("first");
+        return clone.keySet().iterator().next().equals("second");
+    }
+
+    @SuppressWarnings("nullness:argument") // Kryo writes null too
+    private void writeEntries(Kryo kryo, Output out, List<TableEntry> entries) {
+        out.writeVarInt(entries.size(), /* optimizePositive= */ true);
+        for (TableEntry entry : entries) {
+            kryo.writeClassAndObject(out, entry.key());
+            kryo.writeClassAndObject(out, entry.value());
+        }
+    }
+
+    private Map<Object, Object> readMap(Kryo kryo, Input in, Class<Map<Object, Object>> type) {
+        Map<Object, Object> map = type.equals(LinkedHashMap.class)
+                ? new LinkedHashMap<>(DEFAULT_CAPACITY, DEFAULT_LOAD_FACTOR, /* accessOrder= */ in.readBoolean())
+                : kryo.newInstance(type);
+        kryo.reference(map);
+        for (int remaining = in.readVarInt(/* optimizePositive= */ true); remaining > 0; remaining--) {
+            map.put(kryo.readClassAndObject(in), kryo.readClassAndObject(in));
+        }
+        return map;
+    }
+
+    @SuppressWarnings("nullness:argument") // Kryo writes null too
+    private void writeSet(Kryo kryo, Output out, Set<Object> set) {
+        out.writeVarInt(set.size(), /* optimizePositive= */ true);
+        entryOrder.sorted(set).forEach(entry -> kryo.writeClassAndObject(out, entry.key()));
+    }
+
+    private Set<Object> readSet(Kryo kryo, Input in) {
+        Set<Object> set = new HashSet<>();
+        kryo.reference(set);
+        for (int remaining = in.readVarInt(/* optimizePositive= */ true); remaining > 0; remaining--) {
+            set.add(kryo.readClassAndObject(in));
+        }
+        return set;
+    }
+
+    /**
+     * Writes a hash table of Eclipse Collections: first its custom hash function, if it has one, and then its entries.
+     */
+    @SuppressWarnings("nullness:argument") // Kryo writes null too
+    private void writeEclipseTable(Kryo kryo, Output out, EclipseTable type, Object table) {
+        kryo.writeClassAndObject(out, type.hashingStrategy(table));
+        writeEntries(kryo, out, entryOrder.sorted(table));
+    }
+
+    private Object readEclipseTable(Kryo kryo, Input in, EclipseTable type) {
+        Object hashingStrategy = kryo.readClassAndObject(in);
+        Object table = type.create(hashingStrategy);
+        // Register the table before its entries are read, since an entry may refer back to it.
+        kryo.reference(table);
+        for (int remaining = in.readVarInt(/* optimizePositive= */ true); remaining > 0; remaining--) {
+            type.add(table, new TableEntry(kryo.readClassAndObject(in), kryo.readClassAndObject(in)));
+        }
+        return table;
+    }
+}

@@ -1,0 +1,186 @@
+package dev.pagetwin.checker.design.inspect;
+
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph.Place;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
+import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.arch.ArchEnv;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.PageTableEnv;
+import dev.pagetwin.impl.arch.TagStorageEnv;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Learns the {@link LeakRule} of a design (the implementation under test): how many Java objects may remain in its
+ * fields once swap is empty. On the small machines of a test, with two swap slots, a leak looks the same as a small
+ * pool. So the limits are learnt beforehand, on a machine with hundreds of slots:
+ *
+ * <ol>
+ *   <li>Run one {@link LeakTrial} for each {@link WorkloadVariant}. A trial swaps many pages out, releases them, and
+ *       counts the design's objects by {@link Place}, such as "the values of the map in the field {@code saved}".
+ *   <li>Give each place that grows with the pages in swap an {@link ObjectLimit}.
+ *   <li>Note the fields in which counting objects cannot reveal every leak, such as pools and the design's own
+ *       allocators.
+ * </ol>
+ */
+final class LeakRuleLearner {
+    private static final Comparator<Field> BY_NAME =
+            Comparator.comparing(Field::getName).thenComparing(Field::toString);
+
+    /** The types of fields that cannot hold saved tags as objects: plain values, and the kernel's services. */
+    private static final Set<Class<?>> NON_CONTAINERS =
+            Set.of(BitSet.class, String.class, ArchEnv.class, PageTableEnv.class, TagStorageEnv.class, Geometry.class);
+
+    /** The number of swap slots of a trial's machine, for messages. */
+    private static final int SLOTS = 2 * SwapWorkload.PAGES;
+
+    /** The seed of the random tags in the trials. */
+    private static final long TAG_SEED = 0;
+
+    /** The seed for repeating a trial with other tags, which shows whether a field's values depend on the tags. */
+    private static final long OTHER_TAG_SEED = 1;
+
+    private final Supplier<ArchHooks> designFactory;
+
+    /** The places that were seen to grow for ever. The trials share this set, so that later trials can stop sooner. */
+    private final Set<Place> endlesslyGrowing = new HashSet<>();
+
+    /** The trials that were repeated with {@link #OTHER_TAG_SEED}. A repeat is seldom needed, and runs on demand. */
+    private final Map<WorkloadVariant, LeakTrial> trialsWithOtherTags = new HashMap<>();
+
+    // The results so far. LeakRule describes them.
+    private final Map<Place, ObjectLimit> limits = new HashMap<>();
+    private final Set<Field> fieldsWithLimits = new TreeSet<>(BY_NAME);
+    private final Set<Field> fieldsThatCanHideLeaks = new TreeSet<>(BY_NAME);
+    private final Set<Field> fieldsLeakingInTrials = new TreeSet<>(BY_NAME);
+    private final List<Field> containerFields = new ArrayList<>();
+    private final Set<Place> placesUsedInTrials = new HashSet<>();
+
+    private LeakRuleLearner(Supplier<ArchHooks> designFactory) {
+        this.designFactory = designFactory;
+    }
+
+    /**
+     * Learns the rule for a design. If the design throws, the rule has only what was learnt until then.
+     *
+     * @param designFactory creates a new instance of the design
+     * @param triesLocks whether the design uses trylocks, and so also needs trials in which they fail
+     * @param failures gets a message if the design throws, or saves no page
+     */
+    static LeakRule learn(Supplier<ArchHooks> designFactory, boolean triesLocks, Consumer<String> failures) {
+        LeakRuleLearner learner = new LeakRuleLearner(designFactory);
+        try {
+            learner.learnFrom(learner.runTrials(triesLocks, failures));
+        } catch (Throwable e) {
+            failures.accept("with " + SLOTS + " slots the design fails, " + Thrown.describe(Thrown.caught(e)));
+        }
+        return new LeakRule(
+                learner.limits,
+                learner.fieldsWithLimits,
+                learner.fieldsThatCanHideLeaks,
+                learner.fieldsLeakingInTrials,
+                learner.containerFields,
+                learner.placesUsedInTrials);
+    }
+
+    private List<LeakTrial> runTrials(boolean triesLocks, Consumer<String> failures) {
+        List<LeakTrial> trials = new ArrayList<>();
+        for (WorkloadVariant variant : WorkloadVariant.all(triesLocks)) {
+            trials.add(LeakTrial.run(designFactory.get(), variant, TAG_SEED, endlesslyGrowing));
+        }
+        if (trials.stream().anyMatch(LeakTrial::refusedFirstPage)) {
+            failures.accept("with " + SLOTS + " slots the design refuses to save the first page, "
+                    + "so leaks cannot be judged");
+        }
+        return trials;
+    }
+
+    private void learnFrom(List<LeakTrial> trials) {
+        ReflectedClasses.fields(designFactory.get().getClass()).stream()
+                .filter(LeakRuleLearner::canHoldObjects)
+                .forEach(containerFields::add);
+        trials.forEach(trial -> placesUsedInTrials.addAll(trial.usedPlaces()));
+        for (Place place : placesThatCouldLeak(trials)) {
+            learnLimit(place, TrialsByUsage.of(place, trials, this::rerunWithOtherTags));
+        }
+        findOwnAllocators(trials);
+    }
+
+    private static boolean canHoldObjects(Field field) {
+        Class<?> type = field.getType();
+        // For an array, look at the type of its elements.
+        Class<?> element = Objects.requireNonNullElse(type.getComponentType(), type);
+        return !element.isPrimitive() && !NON_CONTAINERS.contains(type);
+    }
+
+    /**
+     * The places that could leak. A place qualifies if it holds objects while many pages are in swap. It also qualifies
+     * if it holds several objects after the first page was released, since it may be a free list that was filled in
+     * advance and can lose an entry.
+     */
+    private static Set<Place> placesThatCouldLeak(List<LeakTrial> trials) {
+        Set<Place> places = new HashSet<>();
+        for (LeakTrial trial : trials) {
+            places.addAll(trial.roundWithReusedSlots().allInSwap().objects().keySet());
+            trial.afterFirstPage().objects().forEach((place, objects) -> {
+                if (objects > 1) {
+                    places.add(place);
+                }
+            });
+        }
+        return places;
+    }
+
+    private LeakTrial rerunWithOtherTags(WorkloadVariant variant) {
+        return trialsWithOtherTags.computeIfAbsent(
+                variant, key -> LeakTrial.run(designFactory.get(), variant, OTHER_TAG_SEED, endlesslyGrowing));
+    }
+
+    /** Gives a place its limit, if it needs one and the trials show a reliable one. */
+    private void learnLimit(Place place, TrialsByUsage trials) {
+        if (trials.has(PlaceUsage.LEAKED)) {
+            fieldsLeakingInTrials.add(place.field());
+            addLimit(place, trials);
+        } else if (trials.has(PlaceUsage.REUSED) || trials.defersFrees()) {
+            // The number of objects is bounded, but the trials give no limit that holds for every kernel path.
+            fieldsThatCanHideLeaks.add(place.field());
+        } else if (trials.has(PlaceUsage.FREED)) {
+            addLimit(place, trials);
+        }
+    }
+
+    private void addLimit(Place place, TrialsByUsage trials) {
+        ObjectLimit limit = trials.limit();
+        limits.put(place, limit);
+        fieldsWithLimits.add(place.field());
+        if (limit.objects() > trials.objectsAtBoot()) {
+            // A leak that stays within the limit would go unnoticed.
+            fieldsThatCanHideLeaks.add(place.field());
+        }
+    }
+
+    /**
+     * Notes the fields in which the design runs an allocator of its own, such as a slab with a bitmap. Such an
+     * allocator leaks its cells without any change in the number of objects.
+     */
+    private void findOwnAllocators(List<LeakTrial> trials) {
+        boolean hasLimitedCapacity = trials.stream().anyMatch(LeakTrial::ranOutOfCapacity);
+        for (Place place : FixedPools.of(designFactory, hasLimitedCapacity)) {
+            if (!limits.containsKey(place)) {
+                fieldsThatCanHideLeaks.add(place.field());
+            }
+        }
+    }
+}

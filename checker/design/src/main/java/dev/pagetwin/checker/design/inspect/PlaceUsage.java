@@ -1,0 +1,145 @@
+package dev.pagetwin.checker.design.inspect;
+
+import dev.pagetwin.checker.design.inspect.SwapWorkload.Round;
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph.Place;
+import java.util.function.BooleanSupplier;
+
+/**
+ * How a design (the implementation under test) manages the objects at one {@link Place}, such as the values of one of
+ * its maps. {@link #of} reads this from the object counts of one {@link LeakTrial}.
+ */
+enum PlaceUsage {
+    /** The number of objects does not depend on the number of pages. */
+    BOUNDED,
+
+    /** The place gets more objects with more pages in swap, and gives them up afterwards. */
+    FREED,
+
+    /** The place keeps objects for later pages, as a pool, a free list, a batch or a table does. */
+    REUSED,
+
+    /** The place gets an object for each page, and neither frees nor reuses it. */
+    LEAKED;
+
+    /**
+     * Decides how the design has used a place in a trial. The first rule that applies gives the answer.
+     *
+     * @param isObjectPerSlotALeak is asked if the place keeps one object for each swap slot that was ever used. The
+     *     counts of a single trial cannot tell whether that is a leak, or a table that is indexed by slot
+     */
+    static PlaceUsage of(LeakTrial trial, Place place, BooleanSupplier isObjectPerSlotALeak) {
+        if (trial.endlesslyGrowing().contains(place)) {
+            return LEAKED;
+        }
+        Counts counts = new Counts(trial, place);
+        if (counts.shrinksOrLevelsOffLate()) {
+            return REUSED;
+        }
+        if (counts.staysFullWithEmptySwap() || counts.freesOnlySomeObjects() || counts.growsWithNewAddresses()) {
+            return LEAKED;
+        }
+        if (counts.growsWithNewSlots()) {
+            return isObjectPerSlotALeak.getAsBoolean() ? LEAKED : REUSED;
+        }
+        if (counts.freesOneObjectPerPage()) {
+            return FREED;
+        }
+        if (counts.isFreeList() || counts.isPool()) {
+            return REUSED;
+        }
+        if (counts.growsWithPagesInSwap()) {
+            // Several pages share an object, for example an object for each group of slots.
+            return counts.returnsToBaseline() ? FREED : REUSED;
+        }
+        return BOUNDED;
+    }
+
+    /** The numbers of objects at one place during one trial, and the patterns that they can show. */
+    private static final class Counts {
+        private final LeakTrial trial;
+        private final Place place;
+
+        private final int atBoot;
+        /** A better baseline than {@link #atBoot} for a design that creates its tables when it saves the first page. */
+        private final int afterOnePage;
+
+        private final int withFirstFullRoundInSwap;
+        private final int afterFirstFullRound;
+        private final int afterNewSlots;
+        private final int afterReusedSlots;
+
+        Counts(LeakTrial trial, Place place) {
+            this.trial = trial;
+            this.place = place;
+            this.atBoot = trial.atBoot().at(place);
+            this.afterOnePage = trial.afterFirstPage().at(place);
+            this.withFirstFullRoundInSwap = trial.firstFullRound().allInSwap().at(place);
+            this.afterFirstFullRound = trial.firstFullRound().allReleased().at(place);
+            this.afterNewSlots = trial.roundWithNewSlots().allReleased().at(place);
+            this.afterReusedSlots = trial.roundWithReusedSlots().allReleased().at(place);
+        }
+
+        /** Whether the design frees a batch, or its cache becomes full, only in the last rounds. */
+        boolean shrinksOrLevelsOffLate() {
+            boolean changesDuringRepeats =
+                    trial.countsOfRepeats().stream().anyMatch(census -> census.at(place) != afterReusedSlots);
+            return changesDuringRepeats || afterReusedSlots < afterNewSlots;
+        }
+
+        /** Whether the design refuses every page although swap is empty, because unfreed objects fill its store. */
+        boolean staysFullWithEmptySwap() {
+            boolean refusesEveryPage = trial.roundWithReusedSlots().savedPages() == 0;
+            return refusesEveryPage && afterNewSlots > atBoot && afterNewSlots > afterOnePage;
+        }
+
+        /** Whether the place gives back only a part of its objects, and the rest pile up. */
+        boolean freesOnlySomeObjects() {
+            boolean getsOnePerPage = isOnePerPage(withFirstFullRoundInSwap - atBoot, trial.firstFullRound());
+            boolean keepsAPart = atBoot < afterFirstFullRound && afterFirstFullRound < withFirstFullRoundInSwap;
+            return getsOnePerPage && keepsAPart && afterFirstFullRound < afterNewSlots;
+        }
+
+        boolean growsWithNewAddresses() {
+            return isOnePerPage(afterReusedSlots - afterNewSlots, trial.roundWithReusedSlots());
+        }
+
+        boolean growsWithNewSlots() {
+            return isOnePerPage(afterNewSlots - afterFirstFullRound, trial.roundWithNewSlots());
+        }
+
+        boolean freesOneObjectPerPage() {
+            return isOnePerPage(withFirstFullRoundInSwap - afterFirstFullRound, trial.firstFullRound());
+        }
+
+        /** A free list shrinks as pages are swapped out. */
+        boolean isFreeList() {
+            return withFirstFullRoundInSwap < afterOnePage;
+        }
+
+        /** A pool keeps its objects after the pages are released. */
+        boolean isPool() {
+            return isOnePerPage(afterFirstFullRound - afterOnePage, trial.firstFullRound());
+        }
+
+        /** Whether the place has more objects with many pages in swap than with a single page. */
+        boolean growsWithPagesInSwap() {
+            // Skip the very first round, in which the design may create other objects.
+            Round secondSinglePageRound = trial.singlePageRounds().get(1);
+            int withOnePage = secondSinglePageRound.allInSwap().at(place);
+            int withNewSlotsInSwap = trial.roundWithNewSlots().allInSwap().at(place);
+            return Math.max(withFirstFullRoundInSwap, withNewSlotsInSwap) > withOnePage;
+        }
+
+        boolean returnsToBaseline() {
+            return afterNewSlots <= afterOnePage;
+        }
+
+        /**
+         * Whether there is about one object for each page that a round has saved. Three quarters are enough, since some
+         * pages have equal tags or fit into a cache, and need no object of their own.
+         */
+        private static boolean isOnePerPage(int objects, Round round) {
+            return objects > round.savedPages() * 3 / 4;
+        }
+    }
+}

@@ -1,0 +1,109 @@
+package dev.pagetwin.checker.design.inspect.graph;
+
+import java.lang.reflect.Field;
+import java.nio.ByteBuffer;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.BiConsumer;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.api.PrimitiveIterable;
+import org.eclipse.collections.api.RichIterable;
+
+/**
+ * Lists the objects to which one Java object refers directly. These are the edges that {@link ObjectGraph} follows.
+ *
+ * <p>A map or a collection refers only to its contents, so its spare capacity and internal nodes are not seen.
+ * Reflection cannot read the fields of JDK classes, so there is a case for each common container of the JDK.
+ */
+public final class DirectReferences {
+    private DirectReferences() {}
+
+    /**
+     * Gives the visitor each object to which {@code object} refers directly, with a label: "key", "value" or "element"
+     * for the contents of a container, and otherwise the name of the field.
+     */
+    public static void forEach(Object object, BiConsumer<String, @Nullable Object> visitor) {
+        if (object instanceof Map<?, ?> map) {
+            map.forEach((key, value) -> {
+                visitor.accept("key", key);
+                visitor.accept("value", value);
+            });
+        } else if (object instanceof Collection || object instanceof RichIterable) {
+            // RichIterable and PrimitiveIterable are the collection types of the library Eclipse Collections.
+            ((Iterable<?>) object).forEach(element -> visitor.accept("element", element));
+        } else if (object instanceof PrimitiveIterable && EclipseTable.hasObjectKeys(object.getClass())) {
+            // This is a map from objects to primitives. Visit its entries and not its fields, since the table's arrays
+            // also hold markers for removed keys.
+            for (TableEntry entry : TableEntry.of(object)) {
+                visitor.accept("key", entry.key());
+                visitor.accept("value", entry.value());
+            }
+        } else if (object instanceof Object[] array) {
+            for (Object element : array) {
+                visitor.accept("element", element);
+            }
+        } else if (object instanceof AtomicReferenceArray<?> array) {
+            for (int i = 0; i < array.length(); i++) {
+                visitor.accept("element", array.get(i));
+            }
+        } else if (object instanceof AtomicReference<?> reference) {
+            visitor.accept("value", reference.get());
+        } else if (object instanceof ThreadLocal<?> local) {
+            visitor.accept("value", local.get());
+        } else if (object instanceof ByteBuffer buffer && buffer.hasArray()) {
+            visitor.accept("array", buffer.array());
+        } else if (object instanceof Optional<?> optional) {
+            visitor.accept("value", optional.orElse(null));
+        } else {
+            ReflectedClasses.fields(object.getClass()).forEach(field -> visitor.accept(field.getName(), ReflectedClasses.read(field, object)));
+        }
+        // A user's own map or collection may have fields besides its contents.
+        userFieldsOfContainer(object).forEach(field -> visitor.accept(field.getName(), ReflectedClasses.read(field, object)));
+        // A comparator is an object too, and may have state.
+        if (object instanceof SortedMap<?, ?> map) {
+            visitor.accept("comparator", map.comparator());
+        } else if (object instanceof SortedSet<?> set) {
+            visitor.accept("comparator", set.comparator());
+        } else if (object instanceof PriorityQueue<?> queue) {
+            visitor.accept("comparator", queue.comparator());
+        }
+    }
+
+    /**
+     * If the object is a map or a collection of a class that the user has written, returns the fields that the user has
+     * declared. Returns an empty list for any other object.
+     */
+    public static List<Field> userFieldsOfContainer(Object object) {
+        boolean isContainer = object instanceof Map || object instanceof Collection;
+        if (!isContainer || !ReflectedClasses.isUserClass(object.getClass())) {
+            return List.of();
+        }
+        return ReflectedClasses.fields(object.getClass()).stream()
+                .filter(field -> ReflectedClasses.isUserClass(field.getDeclaringClass()) && !field.isSynthetic())
+                .toList();
+    }
+
+    /** Whether the object can refer to other objects that {@link #forEach} does not list. */
+    public static boolean mayHideReferences(Object object) {
+        boolean isContainer = object instanceof Map || object instanceof Collection;
+        if (!ReflectedClasses.isJdk(object.getClass())) {
+            // All fields of an ordinary class are listed. But a map or a collection is seen only through its
+            // elements, so the container's own fields may hide objects.
+            return isContainer;
+        }
+        // The fields of a JDK class cannot be read. Only the following classes are known to hide nothing.
+        return !(isContainer
+                || object.getClass().isArray()
+                || object instanceof Number
+                || object instanceof String
+                || object instanceof BitSet);
+    }
+}

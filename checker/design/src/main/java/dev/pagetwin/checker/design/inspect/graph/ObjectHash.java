@@ -1,0 +1,65 @@
+package dev.pagetwin.checker.design.inspect.graph;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Random;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.AtomicLongArray;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Hashes Java objects by their values. The hashes show whether a design's field has changed, and give the keys of a
+ * hash table a fixed order.
+ */
+public final class ObjectHash {
+    private static final int HASH_MULTIPLIER = 1_000_003;
+
+    private ObjectHash() {}
+
+    /**
+     * A hash of an object and all that it refers to, without following references back to the design. The hash does not
+     * use identity hash codes, so it is the same in every run.
+     */
+    public static long deep(@Nullable Object start, @Nullable Object design) {
+        // An array of one element, since the lambda cannot assign a local variable.
+        long[] hash = {0};
+        ObjectGraph.walkFrom(start, design, (path, object) -> {
+            hash[0] = hash[0] * HASH_MULTIPLIER + path.hashCode() + shallow(object);
+        });
+        return hash[0];
+    }
+
+    /**
+     * A hash of the value of a number, a string, an array of primitives or a similar JDK object. Any other object gives
+     * 0, since its state lies in its children.
+     */
+    public static int shallow(Object object) {
+        if (object.getClass().isArray() && !(object instanceof Object[])) {
+            // Wrapping the array lets deepHashCode handle every primitive element type.
+            return Arrays.deepHashCode(new Object[] {object});
+        }
+        if (object instanceof BitSet
+                || object instanceof ByteBuffer
+                || object instanceof Boolean
+                || object instanceof Character) {
+            return object.hashCode();
+        }
+        if (object instanceof Random
+                || object instanceof Semaphore
+                || object instanceof AtomicIntegerArray
+                || object instanceof AtomicLongArray) {
+            // These classes have no hashCode that depends on their state, so hash their serialised bytes.
+            return Arrays.hashCode(JdkInternals.serialize(object, /* visitor= */ ignored -> {}));
+        }
+        boolean toStringShowsValue = object instanceof Number
+                || object instanceof ByteArrayOutputStream
+                || object instanceof CharSequence
+                || object instanceof Enum
+                || object instanceof AtomicBoolean;
+        return toStringShowsValue ? object.toString().hashCode() : 0;
+    }
+}

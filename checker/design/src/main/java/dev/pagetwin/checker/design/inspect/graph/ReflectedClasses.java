@@ -1,0 +1,65 @@
+package dev.pagetwin.checker.design.inspect.graph;
+
+import dev.pagetwin.checker.model.guard.Thrown;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Lists and reads the fields of classes by reflection, and tells whether a class is the JDK's or a library's. */
+public final class ReflectedClasses {
+    /** Caches the result of {@link #fields}. Each class's fields are sorted by name, so that their order is fixed. */
+    private static final ClassValue<List<Field>> FIELDS = new ClassValue<>() {
+        @Override
+        protected List<Field> computeValue(Class<?> type) {
+            List<Field> fields = new ArrayList<>();
+            for (Class<?> owner = type; owner != null && !isJdk(owner); owner = owner.getSuperclass()) {
+                Stream.of(owner.getDeclaredFields())
+                        .filter(field -> !Modifier.isStatic(field.getModifiers()) && field.trySetAccessible())
+                        .sorted(Comparator.comparing(Field::getName))
+                        .forEach(fields::add);
+            }
+            return List.copyOf(fields);
+        }
+    };
+
+    private ReflectedClasses() {}
+
+    /** The instance fields of a class and its superclasses, without the superclasses from the JDK. */
+    public static List<Field> fields(Class<?> type) {
+        return FIELDS.get(type);
+    }
+
+    /**
+     * Reads a field. For a static field, {@code owner} may be anything.
+     *
+     * @throws IllegalStateException if the field is not accessible
+     */
+    public static @Nullable Object read(Field field, Object owner) {
+        try {
+            return field.get(owner);
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Whether the class belongs to the JDK. Reflection cannot read the fields of such a class. */
+    public static boolean isJdk(Class<?> type) {
+        return type.getClassLoader() == null || type.getClassLoader() == ClassLoader.getPlatformClassLoader();
+    }
+
+    /** Whether the class belongs to a third-party library that the design uses. */
+    public static boolean isLibrary(Class<?> type) {
+        ClassLoader loader = type.getClassLoader();
+        // pagetwin loads a design's libraries with a class loader of this name.
+        return loader != null && Thrown.LIBRARY_LOADER.equals(loader.getName());
+    }
+
+    /** Whether the class belongs to the user's design, and not to a library, pagetwin or the JDK. */
+    public static boolean isUserClass(Class<?> type) {
+        return Thrown.isForeign(type);
+    }
+}
