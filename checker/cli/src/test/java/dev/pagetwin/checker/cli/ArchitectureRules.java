@@ -48,8 +48,9 @@ public abstract class ArchitectureRules {
 
     private static final String KERNEL_VIEW = "dev.pagetwin.impl.KernelView";
 
-    /** The abstraction function, and its parts for address spaces and for swap. */
-    private static final String ABSTRACTION = "dev[.]pagetwin[.]checker[.]model[.]twin[.]state[.](Mm|Swap)?Abstraction";
+    /** The abstraction function, and its parts for address spaces, swap, pages, raw PTEs and counters. */
+    private static final String ABSTRACTION =
+            "dev[.]pagetwin[.]checker[.]model[.]twin[.]state[.](Mm|Swap|Page|Pte|Counter)?Abstraction";
 
     private static final String CONTPTE_ABSTRACTION = "dev.pagetwin.checker.model.explore.core.ContpteStates";
 

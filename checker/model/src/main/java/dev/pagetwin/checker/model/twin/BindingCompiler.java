@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.twin.state.Abstraction;
+import dev.pagetwin.checker.model.twin.state.ResultDecoder;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.spec.Machine;
@@ -153,7 +153,7 @@ final class BindingCompiler {
         code.visitJumpInsn(Opcodes.IFNULL, loop);
         callKernel(code, op);
         code.visitVarInsn(Opcodes.ALOAD, reason);
-        invoke(code, Abstraction.class.getDeclaredMethod("isRejected", long.class, Rejection.class));
+        invoke(code, ResultDecoder.class.getDeclaredMethod("isRejected", long.class, Rejection.class));
         // IFNE jumps if the result is true, and so goes on to the next operation.
         code.visitJumpInsn(Opcodes.IFNE, loop);
         code.visitInsn(Opcodes.ICONST_0);

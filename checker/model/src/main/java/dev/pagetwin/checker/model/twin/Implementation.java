@@ -7,9 +7,11 @@ import dev.pagetwin.checker.model.guard.StepListener;
 import dev.pagetwin.checker.model.twin.state.Abstraction;
 import dev.pagetwin.checker.model.twin.state.EventLog;
 import dev.pagetwin.checker.model.twin.state.HiddenState;
+import dev.pagetwin.checker.model.twin.state.PteAbstraction;
 import dev.pagetwin.checker.model.twin.state.RaceWindows;
 import dev.pagetwin.checker.model.twin.state.ReferenceCounts;
 import dev.pagetwin.checker.model.twin.state.ReportedMachine;
+import dev.pagetwin.checker.model.twin.state.ResultDecoder;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.bulk.FastLoop;
@@ -54,6 +56,8 @@ public final class Implementation {
     /** Translates the kernel's state into the specification's types. */
     private final Abstraction abstraction;
 
+    private final PteAbstraction rawPtes;
+
     /** The reference counts that the kernel should have in {@link #countedState}. */
     private final ReferenceCounts expectedCounts;
 
@@ -89,9 +93,10 @@ public final class Implementation {
         this.kernel = kernel;
         this.bounds = bounds;
         this.abstraction = new Abstraction(kernel.view(), bounds);
+        this.rawPtes = new PteAbstraction(kernel.view(), bounds);
         this.expectedCounts = new ReferenceCounts(bounds);
         this.ownProperties = kernel.designState() instanceof OwnProperties properties ? properties : OwnProperties.NONE;
-        this.log = new EventLog(bounds, kernel.geometry(), abstraction);
+        this.log = new EventLog(bounds, kernel.geometry(), rawPtes);
         this.bulkCalls = new BulkCalls(kernel);
         kernel.setListener(log);
     }
@@ -163,7 +168,7 @@ public final class Implementation {
     /** Decodes the result of the last {@link #call}, and its {@link #events}. */
     Result decode(long resultCode) {
         events = log.all();
-        return Abstraction.result(resultCode);
+        return ResultDecoder.decode(resultCode);
     }
 
     /**
@@ -308,12 +313,12 @@ public final class Implementation {
 
     /** The raw PTEs, keyed by mm and virtual page. */
     public Map<String, Long> words(Machine spec) {
-        return abstraction.words(spec);
+        return rawPtes.rawPtesByAddress(spec);
     }
 
     /** Whether the PTE has {@code PTE_CONT}. */
     public boolean isFolded(MmId mm, Va va) {
-        return abstraction.isFolded(mm, va);
+        return rawPtes.isFolded(mm, va);
     }
 
     /** The properties that the design's author has added. */
@@ -336,7 +341,7 @@ public final class Implementation {
 
     /** Finds the races that are worth trying with the last step, from the PTEs that the step has written. */
     public RaceWindows raceWindows() {
-        return new RaceWindows(bounds, abstraction, log.pteWrites());
+        return new RaceWindows(bounds, rawPtes, log.pteWrites());
     }
 
     Kernel kernel() {

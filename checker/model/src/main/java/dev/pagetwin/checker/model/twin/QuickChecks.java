@@ -4,6 +4,7 @@ import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.checker.model.twin.state.Abstraction;
 import dev.pagetwin.checker.model.twin.state.EventLog;
+import dev.pagetwin.checker.model.twin.state.ResultDecoder;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -78,7 +79,7 @@ public final class QuickChecks {
      */
     public int step(Binding binding, Op op, Machine before, Result expected) {
         try {
-            Result actual = Abstraction.result(run(binding, op));
+            Result actual = ResultDecoder.decode(run(binding, op));
             if (!Objects.equals(actual, expected)) {
                 return WRONG;
             }
@@ -106,7 +107,7 @@ public final class QuickChecks {
      */
     public Race race(Raced op, Machine before) {
         try {
-            Result answer = Abstraction.result(run(Binding.of(op), op));
+            Result answer = ResultDecoder.decode(run(Binding.of(op), op));
             // First judge the step's own events, and then the other CPU's. oracle.judge() returns the violations.
             boolean monitorsHold = monitors.judge(before, log) != WRONG
                     && oracle.judge(before, log.raceEvents()).isEmpty();
@@ -124,7 +125,7 @@ public final class QuickChecks {
      */
     public boolean isRejected(Op op, Rejection expected) {
         try {
-            return Abstraction.isRejected(run(Binding.of(op), op), expected);
+            return ResultDecoder.isRejected(run(Binding.of(op), op), expected);
         } catch (Throwable e) {
             lastFailure = Thrown.caught(e);
             return false;

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.checker.model.twin.state.Abstraction;
+import dev.pagetwin.checker.model.twin.state.ResultDecoder;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.Bounds;
@@ -55,7 +56,7 @@ interface Stepper<S extends Object> {
             @Override
             public Stepped<Snapshot> step(Snapshot state, Op op) {
                 kernel.restore(state);
-                return new Stepped<>(Abstraction.result(Binding.of(op).ask(kernel, op)), kernel.snapshot(state));
+                return new Stepped<>(ResultDecoder.decode(Binding.of(op).ask(kernel, op)), kernel.snapshot(state));
             }
 
             @Override

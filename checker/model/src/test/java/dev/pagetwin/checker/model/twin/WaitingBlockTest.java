@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.twin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.twin.state.Abstraction;
+import dev.pagetwin.checker.model.twin.state.PteAbstraction;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.PteCodec;
@@ -33,8 +33,8 @@ class WaitingBlockTest {
     }
 
     private boolean folded() {
-        var first = Abstraction.translation(BOUNDS, kernel.view().rawPte(0, 0));
-        var second = Abstraction.translation(BOUNDS, kernel.view().rawPte(0, 1));
+        var first = PteAbstraction.translation(BOUNDS, kernel.view().rawPte(0, 0));
+        var second = PteAbstraction.translation(BOUNDS, kernel.view().rawPte(0, 1));
         return first != null && second != null && first.contiguous() && second.contiguous();
     }
 

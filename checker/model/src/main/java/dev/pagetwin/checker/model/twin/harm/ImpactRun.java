@@ -19,30 +19,30 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.state.Call;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Continues a run past its first divergence, to find the effect that a user would see, such as lost data or tags. A
- * <em>divergence</em> is a difference between the implementation and the specification. It may be only a wrong flag,
- * and a report is more useful if it says what that leads to.
+ * Continues a run past the first difference between the implementation and the specification, to find the effect that a
+ * user would see. The difference may be only a wrong flag, and a report is more useful if it says that this leads to
+ * lost data or tags.
  *
- * <p>From the divergence on, the two sides are no longer compared. Instead, after each step:
+ * <p>From that divergence on, the two sides are no longer compared. Instead, after each step:
  *
  * <ol>
- *   <li>The specification takes over the implementation's state. It keeps only its own <em>record of stores</em>: the
- *       data and tags that user space has stored, and so expects to read.
- *   <li>{@link HarmFinder} checks that state against the record and the invariants.
+ *   <li>The specification takes over the implementation's state. It keeps only its own <em>ghost state</em>: the data
+ *       and tags that user space has stored, and so expects to read.
+ *   <li>{@link HarmFinder} checks the new state against the ghost state and the invariants.
  * </ol>
  *
- * <p>The record depends only on the calls of user space, so it stays valid while their results match the
- * specification's. After a mismatch that invalidates it, the run is <em>inconclusive</em>, and the methods return null.
+ * <p>The ghost state depends only on the calls of user space, so it stays valid while their results match the
+ * specification's. After a mismatch that invalidates it, the run is inconclusive, and the methods return null.
  *
- * <p>A {@code Machine} is a state in the specification's form, and includes a record of stores.
- * {@code impl.machine(m)} is the implementation's current state, with the record of {@code m}. Results are compared as
- * text, such as {@code failed EAGAIN}, because a {@link Divergence} keeps them only in that form.
+ * <p>Results are compared as text, such as {@code failed EAGAIN}, because a {@link Divergence} keeps them only in that
+ * form.
  */
 public final class ImpactRun {
     /** User-space calls that never change stored values, even if they succeed when they should fail. */
@@ -54,10 +54,10 @@ public final class ImpactRun {
 
     private final Implementation impl;
 
-    /** Which process has stored what. Unlike the record of stores, this only serves to word the report. */
+    /** Which process has stored what. This only serves to word the report. */
     private final Stores stores;
 
-    /** The implementation's current state, with the specification's record of stores. */
+    /** The implementation's current state, with the specification's ghost state. */
     private Machine machine;
 
     /** The user-visible effect of the last step, or null if it has none. */
@@ -78,34 +78,30 @@ public final class ImpactRun {
         LiveRun run = boot(bounds, design, compare).replaying(ops.size());
         Twin twin = run.twin();
         Stores stores = new Stores();
-        ImpactRun impact = null;
-        for (Op op : ops) {
-            if (impact != null) {
-                // The run has diverged in an earlier step.
-                if (impact.harm != null) {
-                    return impact;
-                }
-                boolean isInconclusive = impact.step(op) == null;
-                if (isInconclusive) {
-                    return null;
-                }
-                continue;
-            }
+        Iterator<Op> remaining = ops.iterator();
+        while (remaining.hasNext()) {
+            Op op = remaining.next();
             Machine before = twin.machine();
             run.take(op);
             stores.add(op, twin.result());
             Divergence divergence = run.divergence();
             if (divergence != null) {
-                if (divergence.failure() == FailureClass.CRASH) {
-                    return null;
-                }
-                impact = atDivergence(twin, stores, op, before, divergence);
-                if (impact == null) {
-                    return null;
-                }
+                ImpactRun impact = atDivergence(twin, stores, op, before, divergence);
+                return impact == null ? null : impact.continueUntilHarm(remaining);
             }
         }
-        return impact;
+        return null;
+    }
+
+    /** Takes steps until one does harm or none is left. Returns this run, or null if it has become inconclusive. */
+    private @Nullable ImpactRun continueUntilHarm(Iterator<Op> steps) {
+        while (harm == null && steps.hasNext()) {
+            boolean isInconclusive = step(steps.next()) == null;
+            if (isInconclusive) {
+                return null;
+            }
+        }
+        return this;
     }
 
     /** Boots a run that compares states, even if the original run has compared only results. */
@@ -114,9 +110,12 @@ public final class ImpactRun {
                 new Twin(bounds, design, compare == Compare.RESULTS ? Compare.STATE : compare, Observer.NONE));
     }
 
-    /** Takes over from a twin whose last step, {@code op}, has diverged. */
+    /** Takes over from a twin whose last step, {@code op}, has diverged. Null if it has crashed or is inconclusive. */
     private static @Nullable ImpactRun atDivergence(
             Twin twin, Stores stores, Op op, Machine before, Divergence divergence) {
+        if (divergence.failure() == FailureClass.CRASH) {
+            return null;
+        }
         if (divergence.failure() == FailureClass.PROGRESS) {
             // A call cannot finish, or teardown leaks. The name of the broken property says which.
             return new ImpactRun(
@@ -125,7 +124,6 @@ public final class ImpactRun {
                     twin.machine(),
                     HarmFinder.stalled(divergence.broken().get(0)));
         }
-        // The argument is the answer if the results have not differed.
         String implResult = divergence.implResult(twin.result().text());
         return afterStep(
                 twin.implementation(), stores, op, before, new Outcome(twin.result(), twin.machine()), implResult);
@@ -159,63 +157,19 @@ public final class ImpactRun {
             return new ImpactRun(
                     impl, stores, before, HarmFinder.stolenPage(Ops.kindOf(op).name()));
         }
-        Machine stateWithValidRecord = findStateWithValidRecord(op, before, specOutcome, implResult);
-        if (stateWithValidRecord == null) {
+        Machine stateWithValidGhost = findStateWithValidGhost(op, before, specOutcome, implResult);
+        if (stateWithValidGhost == null) {
             return null;
         }
         try {
-            Machine now = impl.machine(stateWithValidRecord);
+            Machine now = impl.machine(stateWithValidGhost);
             return new ImpactRun(
                     impl,
                     stores,
                     now,
-                    HarmFinder.findHarm(before, impl.events(), now, impl.accounting(stateWithValidRecord), stores));
+                    HarmFinder.findHarm(before, impl.events(), now, impl.accounting(stateWithValidGhost), stores));
         } catch (Throwable e) {
-            // The state is too corrupt to evaluate. caught() rethrows an error that must not be swallowed.
-            Thrown.caught(e);
-            return null;
-        }
-    }
-
-    /**
-     * Returns the harm that could follow from a run which diverges at its last step, although nothing is lost yet.
-     * Returns null if there is none, or if the run does not diverge there.
-     */
-    public static @Nullable Harm risk(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        LiveRun run = boot(bounds, design, compare).replaying(ops.size());
-        Twin twin = run.twin();
-        Stores stores = new Stores();
-        List<Machine> statesBeforeSteps = new ArrayList<>();
-        for (Op op : ops) {
-            statesBeforeSteps.add(twin.machine());
-            run.take(op);
-            stores.add(op, twin.result());
-        }
-        Divergence divergence = run.divergence();
-        if (divergence == null || divergence.step() != ops.size() || divergence.failure() == FailureClass.CRASH) {
-            return null;
-        }
-        String expected = twin.result().text();
-        String implResult = divergence.implResult(expected);
-        Implementation impl = twin.implementation();
-        try {
-            Machine now = impl.machine(twin.machine());
-            // A step that wrongly asks for a retry, and leaves a state that the run was in before, is a livelock.
-            boolean retriesWrongly = implResult.equals(AGAIN) && !expected.equals(AGAIN);
-            // impl.machine(earlier) is the implementation's current state, with the earlier record of stores.
-            if (retriesWrongly
-                    && statesBeforeSteps.stream()
-                            .anyMatch(earlier -> impl.machine(earlier).equals(earlier))) {
-                return HarmFinder.livelock(Ops.kindOf(ops.get(ops.size() - 1)).name());
-            }
-            // Two failures count as the same result, even with different errnos. ValueText parses the text of a result.
-            boolean bothFailed =
-                    ValueText.result(implResult) instanceof Result.Failed && twin.result() instanceof Result.Failed;
-            boolean sameResult = implResult.equals(expected) || bothFailed;
-            Machine beforeLastStep = statesBeforeSteps.get(statesBeforeSteps.size() - 1);
-            return HarmFinder.findRisk(beforeLastStep, twin.machine(), now, impl.accounting(now), stores, sameResult);
-        } catch (Throwable e) {
-            // The state is too corrupt to evaluate. caught() rethrows an error that must not be swallowed.
+            // The state is too corrupt to evaluate.
             Thrown.caught(e);
             return null;
         }
@@ -228,11 +182,11 @@ public final class ImpactRun {
     }
 
     /**
-     * Finds a state whose record of stores is valid after the step. If both sides have returned the same result,
+     * Finds a state whose ghost state is valid after the step. If both sides have returned the same result,
      * returns the specification's new state. Otherwise returns the state before the step, provided that the step cannot
      * have changed what is stored. Returns null if neither state is valid.
      */
-    private static @Nullable Machine findStateWithValidRecord(
+    private static @Nullable Machine findStateWithValidGhost(
             Op op, Machine before, Outcome specOutcome, String implResult) {
         if (implResult.equals(specOutcome.result().text())) {
             return specOutcome.machine();
@@ -244,8 +198,8 @@ public final class ImpactRun {
                 || Ops.kindOf(op).actor() != Actor.PROGRAM
                 || CALLS_THAT_STORE_NOTHING.contains(Ops.kindOf(op).path());
         // If a call that moves content is in progress, the step may have been a part of that call.
-        boolean recordStaysValid = storesNothing && !before.mms().any(mm -> movesContent(mm.call()));
-        return recordStaysValid ? before : null;
+        boolean ghostStaysValid = storesNothing && !before.mms().any(mm -> movesContent(mm.call()));
+        return ghostStaysValid ? before : null;
     }
 
     /** Whether the call changes which values are stored at which addresses. */
@@ -293,5 +247,49 @@ public final class ImpactRun {
             Thrown.caught(e);
         }
         return null;
+    }
+
+    /**
+     * Returns the harm that could follow from a run which diverges at its last step, although nothing is lost yet.
+     * Returns null if there is none, or if the run does not diverge there.
+     */
+    public static @Nullable Harm risk(Bounds bounds, Design design, Compare compare, List<Op> ops) {
+        LiveRun run = boot(bounds, design, compare).replaying(ops.size());
+        Twin twin = run.twin();
+        Stores stores = new Stores();
+        List<Machine> statesBeforeSteps = new ArrayList<>();
+        for (Op op : ops) {
+            statesBeforeSteps.add(twin.machine());
+            run.take(op);
+            stores.add(op, twin.result());
+        }
+        Divergence divergence = run.divergence();
+        if (divergence == null || divergence.step() != ops.size() || divergence.failure() == FailureClass.CRASH) {
+            return null;
+        }
+        String expected = twin.result().text();
+        String implResult = divergence.implResult(expected);
+        Implementation impl = twin.implementation();
+        try {
+            Machine now = impl.machine(twin.machine());
+            // A step that wrongly asks for a retry, and leaves a state that the run was in before, is a livelock.
+            boolean retriesWrongly = implResult.equals(AGAIN) && !expected.equals(AGAIN);
+            // impl.machine(earlier) is the implementation's current state, with the earlier ghost state.
+            if (retriesWrongly
+                    && statesBeforeSteps.stream()
+                            .anyMatch(earlier -> impl.machine(earlier).equals(earlier))) {
+                return HarmFinder.livelock(Ops.kindOf(ops.get(ops.size() - 1)).name());
+            }
+            // Two failures count as the same result, even with different errnos.
+            boolean bothFailed =
+                    ValueText.result(implResult) instanceof Result.Failed && twin.result() instanceof Result.Failed;
+            boolean sameResult = implResult.equals(expected) || bothFailed;
+            Machine beforeLastStep = statesBeforeSteps.get(statesBeforeSteps.size() - 1);
+            return RiskFinder.findRisk(beforeLastStep, twin.machine(), now, impl.accounting(now), stores, sameResult);
+        } catch (Throwable e) {
+            // The state is too corrupt to evaluate.
+            Thrown.caught(e);
+            return null;
+        }
     }
 }

@@ -31,6 +31,8 @@ public final class Stores {
         TAGS
     }
 
+    static final Set<Kind> ANY_KIND = Set.of(Kind.values());
+
     /** The value of a store by a racing CPU. Such a store writes whatever is already there, so it matches any value. */
     private static final int SAME_VALUE = -1;
 
@@ -96,7 +98,7 @@ public final class Stores {
     }
 
     /**
-     * Like {@code explain}, but for a page of the shared file. Any process may have stored to that page at any address,
+     * Like {@code hasStoredContent}, but for a page of the shared file. Any process may have stored to that page at any address,
      * so every store counts.
      */
     boolean explainSharedPage(Set<Kind> kinds, Content expected) {

@@ -12,8 +12,7 @@ public final class HiddenState {
     private final byte[] tags;
     private final byte[] savedTags;
 
-    /** For each slot, whether it has saved tags. */
-    private final boolean[] kept;
+    private final boolean[] slotHasSavedTags;
 
     /** For each slot, the data on the swap device. */
     private final int[] data;
@@ -24,7 +23,7 @@ public final class HiddenState {
         this.granules = granules;
         this.tags = new byte[frames * granules];
         this.savedTags = new byte[slots * granules];
-        this.kept = new boolean[slots];
+        this.slotHasSavedTags = new boolean[slots];
         this.data = new int[slots];
         this.dirtyLines = new int[frames];
     }
@@ -37,8 +36,8 @@ public final class HiddenState {
         tags[frame * granules + granule] = (byte) tag;
     }
 
-    void setSlot(int slot, boolean isKept, byte[] slotTags, int deviceData) {
-        kept[slot] = isKept;
+    void setSlot(int slot, boolean hasTags, byte[] slotTags, int deviceData) {
+        slotHasSavedTags[slot] = hasTags;
         data[slot] = deviceData;
         System.arraycopy(slotTags, 0, savedTags, slot * granules, granules);
     }
@@ -55,7 +54,7 @@ public final class HiddenState {
 
     /** Whether the swap slot has saved tags. */
     public boolean kept(int slot) {
-        return kept[slot];
+        return slotHasSavedTags[slot];
     }
 
     /** A granule's saved tag; valid only if {@link #kept}. */
@@ -71,8 +70,8 @@ public final class HiddenState {
     /** The number of swap slots with saved tags. */
     public int savedTagsCount() {
         int n = 0;
-        for (boolean isKept : kept) {
-            n += isKept ? 1 : 0;
+        for (boolean hasTags : slotHasSavedTags) {
+            n += hasTags ? 1 : 0;
         }
         return n;
     }

@@ -87,7 +87,7 @@ final class MmAbstraction {
     }
 
     private @Nullable PinnedPage pin(int mm, int va) {
-        Pfn page = Abstraction.pfnOrNull(view.pin(mm, va));
+        Pfn page = PageAbstraction.pfnOrNull(view.pin(mm, va));
         return page == null ? null : new PinnedPage(page, view.pinWrite(mm, va), view.pinPlaced(mm, va));
     }
 
@@ -198,7 +198,7 @@ final class MmAbstraction {
             case POKING -> new Call.Poking(Pfn.of(calls.page(mm)));
             case SWAPPING_IN ->
                 new Call.SwappingIn(
-                        va, SlotId.of(calls.slot(mm)), Abstraction.pfnOrNull(calls.page(mm)), calls.bypass(mm));
+                        va, SlotId.of(calls.slot(mm)), PageAbstraction.pfnOrNull(calls.page(mm)), calls.bypass(mm));
             case INSTALLING -> new Call.Installing(va, SlotId.of(calls.slot(mm)), Pfn.of(calls.page(mm)));
         };
     }

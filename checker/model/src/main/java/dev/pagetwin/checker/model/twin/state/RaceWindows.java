@@ -22,29 +22,30 @@ import org.eclipse.collections.api.factory.Bags;
  * <p>An instance reads the current PTEs, so it is valid only until the implementation's state changes again.
  */
 public final class RaceWindows {
+    private static final int NO_BLOCK = -1;
+
     private final Bounds bounds;
-    private final Abstraction abstraction;
+    private final PteAbstraction ptes;
     private final List<EventLog.PteWrite> writes;
 
-    public RaceWindows(Bounds bounds, Abstraction abstraction, List<EventLog.PteWrite> writes) {
+    public RaceWindows(Bounds bounds, PteAbstraction ptes, List<EventLog.PteWrite> writes) {
         this.bounds = bounds;
-        this.abstraction = abstraction;
+        this.ptes = ptes;
         this.writes = writes;
     }
 
     /** Every race in the contpte blocks that the step has written, each at its first moment. */
     public Set<PteRace> inWrittenBlocks() {
         Set<PteRace> races = new LinkedHashSet<>();
-        int lastBlock = -1;
+        int lastBlock = NO_BLOCK;
         for (EventLog.PteWrite write : writes) {
             MmId mm = write.mm();
             addRaces(mm, write.va(), write.was(), races);
-            // A number that identifies the contpte block among those of all processes.
-            int block = mm.index() * bounds.vas() + (write.va().index() & -bounds.contPtes());
+            int block = PteAbstraction.blockNumber(bounds, mm, write.va());
             if (block != lastBlock) {
                 lastBlock = block;
                 PteRace.blockAround(bounds, write.va())
-                        .forEach(va -> addRaces(mm, va, abstraction.rawPte(mm, va), races));
+                        .forEach(va -> addRaces(mm, va, ptes.rawPte(mm, va), races));
             }
         }
         return races;

@@ -37,13 +37,11 @@ public final class ReferenceCounts {
     /** For each frame, the head frame of its folio. */
     private final int[] heads;
 
-    /** The refcount of each folio, at its head frame. */
+    /** The refcount of each folio, stored at its head frame. */
     private final int[] references;
 
-    /** The mapcount of each frame. */
     private final int[] mappings;
 
-    /** The swap count of each slot. */
     private final int[] users;
 
     /** For each frame, the first frame of its tag storage block, or {@link #NONE}. */
@@ -99,7 +97,7 @@ public final class ReferenceCounts {
         return blockStarts.get(frame.index());
     }
 
-    /** All frames if the kernel manages tag storage, otherwise none. */
+    /** All frames if the machine has dynamic tag storage, and otherwise empty. */
     List<Pfn> managed() {
         return managed;
     }

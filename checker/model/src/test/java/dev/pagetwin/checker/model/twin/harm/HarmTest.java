@@ -32,7 +32,7 @@ class HarmTest {
                         assertThat(HarmFinder.findHarm(m, List.of(), m, accounting, new Stores()))
                                 .as("%s %d %s", preset.name(), seed, op)
                                 .isNull();
-                        assertThat(HarmFinder.findRisk(before, m, m, accounting, new Stores(), /* sameResult= */ true))
+                        assertThat(RiskFinder.findRisk(before, m, m, accounting, new Stores(), /* sameResult= */ true))
                                 .as("%s %d %s", preset.name(), seed, op)
                                 .isNull();
                     }

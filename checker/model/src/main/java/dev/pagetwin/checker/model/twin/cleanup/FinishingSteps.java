@@ -1,0 +1,156 @@
+package dev.pagetwin.checker.model.twin.cleanup;
+
+import static dev.pagetwin.checker.model.twin.cleanup.StepChooser.ORDER_0;
+import static dev.pagetwin.spec.op.Op.Alloc.OK;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Ends;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.Finishing;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.fork.ForkCopy;
+import dev.pagetwin.spec.op.large.Batch;
+import dev.pagetwin.spec.op.large.Collapse;
+import dev.pagetwin.spec.op.large.Pmd;
+import dev.pagetwin.spec.op.migrate.Migrate;
+import dev.pagetwin.spec.op.shmem.Pageout;
+import dev.pagetwin.spec.op.swap.Reclaim;
+import dev.pagetwin.spec.op.swap.SwapIn;
+import dev.pagetwin.spec.op.tagstorage.Storage;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Finds the next step that brings work in progress nearer to its end, for {@link KernelGoals}. Such work is a system
+ * call or page fault of a process, or the reclaim or migration of a locked folio.
+ *
+ * <p>In the arguments of a step, {@code OK} lets an allocation succeed, and {@code busy = false} means that no other
+ * task holds a transient reference to the page.
+ */
+final class FinishingSteps {
+    /** Caches {@link #choicelessCallSteps} for each process. */
+    private static final Map<MmId, Op[]> CHOICELESS_CALL_STEPS = new ConcurrentHashMap<>();
+
+    private FinishingSteps() {}
+
+    /** The next step of any call, or else of any locked folio; null if there is none. */
+    static @Nullable Op ofAnyWork(StepChooser chooser, Machine m) {
+        for (MmId mm : m.bounds().mmIds()) {
+            Op op = ofCall(chooser, m, mm);
+            if (op != null) {
+                return op;
+            }
+        }
+        for (Pfn head : m.folios().keys()) {
+            boolean isLockedOrUnderWriteback = Finishing.isBusy(m.folio(head));
+            Op op = isLockedOrUnderWriteback ? ofFolio(chooser, m, head) : null;
+            if (op != null) {
+                return op;
+            }
+        }
+        return null;
+    }
+
+    /**
+     * The next step of a process's call, or null. Tries in turn: a step for a batch of PTEs, a step that needs no
+     * choice of a frame or slot, a step that needs a new page, and at last a step that gives the call up.
+     */
+    static @Nullable Op ofCall(StepChooser chooser, Machine m, MmId mm) {
+        if (!m.alive(mm) || m.mm(mm).call() == null) {
+            return null;
+        }
+        Op op = null;
+        if (chooser.batchesPtes()) {
+            op = chooser.first(m, new Batch.Zap(mm), new Batch.Fork(mm), new Batch.Move(mm), new Batch.Protect(mm));
+        }
+        if (op == null) {
+            op = chooser.first(m, CHOICELESS_CALL_STEPS.computeIfAbsent(mm, FinishingSteps::choicelessCallSteps));
+        }
+        if (op == null && chooser.bypassesSwapCache()) {
+            op = chooser.withFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
+        }
+        if (op == null) {
+            op = chooser.withFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ false));
+        }
+        if (op == null) {
+            // Fork must copy a pinned page, instead of sharing it.
+            op = chooser.withFrames(m, ORDER_0, page -> new ForkCopy(mm, page));
+        }
+        return op == null ? chooser.first(m, waysToGiveUp(mm)) : op;
+    }
+
+    /**
+     * The steps that continue a call of the process, and need no choice of a frame or slot. They are derived from the
+     * list of all operations, so that a new operation needs no entry here.
+     */
+    private static Op[] choicelessCallSteps(MmId mm) {
+        List<Op> givingUp = List.of(waysToGiveUp(mm));
+        List<Op> steps = new ArrayList<>();
+        for (OpKind kind : Ops.KINDS) {
+            if (continuesCall(kind) && needsNoChoice(kind)) {
+                // Each argument is either the process, or the outcome of an allocation.
+                List<Object> arguments = kind.args().stream()
+                        .<Object>map(arg -> arg.type() == MmId.class ? mm : OK)
+                        .toList();
+                Op step = kind.make(arguments);
+                if (!givingUp.contains(step)) {
+                    steps.add(step);
+                }
+            }
+        }
+        return steps.toArray(Op[]::new);
+    }
+
+    /**
+     * Whether an operation is a later step of a call, and not its first step. Each kind of operation declares two
+     * things that show this: it can be rejected because no call is running, and it can bring work in progress to an
+     * end.
+     */
+    private static boolean continuesCall(OpKind kind) {
+        return kind.ends() != Ends.NOTHING && kind.rejections().contains(Rejection.NO_SUCH_CALL);
+    }
+
+    /** Whether an operation takes no arguments but a process and the outcomes of its allocations. */
+    private static boolean needsNoChoice(OpKind kind) {
+        return kind.args().stream().allMatch(arg -> arg.type() == MmId.class || arg.type() == Op.Alloc.class);
+    }
+
+    /** The steps that end a call without success: by a retry, a failed allocation or a signal. */
+    private static Op[] waysToGiveUp(MmId mm) {
+        // A null page means that no page could be allocated.
+        return new Op[] {
+            new SwapIn.Retry(mm),
+            new SwapIn.Read(mm, /* page= */ null, /* bypass= */ false),
+            new ForkCopy(mm, /* page= */ null),
+            new Collapse.Abort(mm),
+            new Storage.Fail(mm, Storage.Why.SIGNAL)
+        };
+    }
+
+    /** The next step towards unlocking a folio, or null. */
+    static @Nullable Op ofFolio(StepChooser chooser, Machine m, Pfn head) {
+        if (m.folio(head).lock() != FolioLock.MIGRATION) {
+            return chooser.first(m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
+        }
+        if (m.folio(head).copyUncommitted()) {
+            // A destination exists, but has not replaced the folio yet. Commit the migration if that would succeed, and
+            // else undo it. apply() only computes the outcome, and does not change m.
+            Op move = new Migrate.Move(head, /* busy= */ false);
+            boolean canMove = move.apply(m).result().equals(Result.OK);
+            return chooser.first(m, canMove ? move : new Migrate.Undo(head));
+        }
+        // Turn each migration entry back into a PTE, and then unlock.
+        Op remap = chooser.atMapping(
+                m, head, (mm, va) -> m.mm(mm).pmdMapped(va) ? new Pmd.Remap(mm, va) : new Migrate.Remap(mm, va));
+        return remap == null ? chooser.first(m, new Migrate.Finish(head)) : remap;
+    }
+}

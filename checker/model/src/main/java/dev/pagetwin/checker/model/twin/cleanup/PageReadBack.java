@@ -1,0 +1,204 @@
+package dev.pagetwin.checker.model.twin.cleanup;
+
+import static dev.pagetwin.checker.model.twin.cleanup.WholeCalls.ONE_PAGE;
+
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.access.Ldg;
+import dev.pagetwin.spec.op.access.Load;
+import dev.pagetwin.spec.op.catalog.Finishing;
+import dev.pagetwin.spec.op.fork.Unpin;
+import dev.pagetwin.spec.op.shmem.Punch;
+import dev.pagetwin.spec.op.shmem.Shmem;
+import dev.pagetwin.spec.op.vma.Mmap;
+import dev.pagetwin.spec.op.vma.Mprotect;
+import dev.pagetwin.spec.op.vma.Munlock;
+import dev.pagetwin.spec.op.vma.Munmap;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SharedFile;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * The part of the {@link Cleanup} that makes every page accessible again, from swap if necessary. Data or tags that
+ * were lost while a page was swapped out or migrating show only then.
+ */
+final class PageReadBack {
+    /**
+     * A page has one tag for each granule. If a run compares only the results of steps, and not the states, the cleanup
+     * loads the tags of this many granules of each page.
+     */
+    private static final int GRANULES_LOADED = 4;
+
+    private final LiveRun run;
+    private final KernelGoals goals;
+    private final WholeCalls calls;
+
+    PageReadBack(LiveRun run, KernelGoals goals, WholeCalls calls) {
+        this.run = run;
+        this.goals = goals;
+        this.calls = calls;
+    }
+
+    /** Reads the pages of all VMAs. Returns the offsets of the shmem file's pages that were not read in this way. */
+    List<Offset> readMappedPages() {
+        List<Offset> unreadShmem = new ArrayList<>(run.machine().file().entries().keys());
+        // The resident pages come first, since they may have to make room for the others.
+        readMappings(/* inSwap= */ false, unreadShmem);
+        readMappings(/* inSwap= */ true, unreadShmem);
+        return unreadShmem;
+    }
+
+    /**
+     * Reads either the swapped-out or the other pages of all VMAs.
+     *
+     * @param unreadShmem the offsets of the shmem pages that are still to be read. This method removes the offset of
+     *     each page that it reads
+     */
+    private void readMappings(boolean inSwap, List<Offset> unreadShmem) {
+        for (MmId mm : run.machine().mms().keys()) {
+            for (Va va : run.machine().mm(mm).vmas().keys()) {
+                if (!run.isOver() && isInSwap(mm, va) == inSwap) {
+                    Offset shmemOffset = run.machine().offset(mm, va);
+                    boolean wasRead = readPage(mm, va);
+                    if (wasRead && shmemOffset != null) {
+                        unreadShmem.remove(shmemOffset);
+                    }
+                }
+            }
+        }
+    }
+
+    /**
+     * Reads the shmem pages that no process has mapped: maps each at address 0, reads it, and frees it. The resident
+     * ones come first, and make room for the others.
+     */
+    void readUnmappedShmemPages(List<Offset> offsets) {
+        MmId mm = run.machine().mms().keys().get(0);
+        Va va = Va.of(0);
+        Predicate<Offset> isSwappedOut = offset -> run.machine().file().swapped(offset) != null;
+        // False sorts before true, so the swapped-out pages come last.
+        offsets.sort(Comparator.comparing(isSwappedOut::test));
+        for (Offset offset : offsets) {
+            SharedFile file = run.machine().file();
+            if (!file.entries().has(offset)) {
+                // The page was freed meanwhile, to make room for another.
+                continue;
+            }
+            // The ghost state is the specification's record of what user space has last stored.
+            boolean expectsTags = !file.ghost().at(offset).tags().isZero();
+            if (calls.make(new Shmem.Mmap(mm, va, ONE_PAGE, offset, Prot.RW, /* mte= */ expectsTags))) {
+                run.reach(goals.access(mm, va, /* write= */ false));
+                readPage(mm, va);
+                calls.make(new Munmap(mm, va, ONE_PAGE));
+                calls.make(new Punch(offset));
+            }
+        }
+    }
+
+    /**
+     * Makes a page accessible, and tries again with more free memory if that fails. A page for which no frame can be
+     * freed stays in swap, where the comparison of states checks its tags.
+     *
+     * @return whether the page is mapped in the end
+     * @throws IllegalStateException if the page stays inaccessible although memory is not short
+     */
+    private boolean readPage(MmId mm, Va va) {
+        if (run.isOver()) {
+            return false;
+        }
+        makeAccessible(mm, va);
+        if (isInaccessible(mm, va) && Finishing.isOutOfMemory(run.machine())) {
+            releasePinsMlocksAndPageCache();
+            makeAccessible(mm, va);
+        }
+        calls.requireDone(!isInaccessible(mm, va) || isBlockedByMemoryShortage(mm, va), "read every page");
+        if (run.twin().comparison() == Compare.RESULTS) {
+            // The states are not compared, so only a load can show a wrong content.
+            loadDataAndTags(mm, va);
+        }
+        return !run.isOver() && run.machine().mm(mm).mapped(va) != null;
+    }
+
+    /**
+     * Makes the page at an address accessible, and frees other pages if memory is short. No load is needed where states
+     * are compared, because the comparison covers all data and tags of an accessible page.
+     */
+    void makeAccessible(MmId mm, Va va) {
+        if (run.isOver() || !isInaccessible(mm, va)) {
+            return;
+        }
+        Vma vma = run.machine().mm(mm).vmas().at(va);
+        if (run.machine().swapoffRunning()) {
+            // Let the swapoff bring the page back, as try_to_unuse() does.
+            run.reach(goals.unuse(mm, va));
+        }
+        if (!vma.prot().readable()) {
+            calls.make(new Mprotect(mm, va, ONE_PAGE, Prot.RO, vma.mte()));
+        }
+        if (!run.reach(goals.access(mm, va, /* write= */ false))) {
+            // The fault has not succeeded, probably for lack of a free frame. Make room, and try again.
+            calls.discardResidentPages();
+            run.reach(goals.access(mm, va, /* write= */ false));
+        }
+        calls.finishAll();
+    }
+
+    /** Undoes what keeps {@link WholeCalls#discardResidentPages} from freeing a frame: pins, mlock, and the page cache. */
+    private void releasePinsMlocksAndPageCache() {
+        for (MmId mm : run.machine().mms().keys()) {
+            run.machine().mm(mm).pins().keys().forEach(va -> calls.make(new Unpin(mm, va)));
+            run.machine().mm(mm).vmas().forEach((va, vma) -> {
+                if (vma.locked()) {
+                    calls.make(new Munlock(mm, va, ONE_PAGE));
+                }
+            });
+        }
+        for (Offset offset : run.machine().file().entries().keys()) {
+            if (run.machine().file().resident(offset) != null) {
+                calls.make(new Punch(offset));
+            }
+        }
+    }
+
+    /** Loads a page's data and its first tags, so that they appear as results of steps. */
+    private void loadDataAndTags(MmId mm, Va va) {
+        run.takeIfEnabled(new Load(mm, va));
+        int granules = Math.min(GRANULES_LOADED, run.machine().bounds().granules());
+        for (int granule = 0; granule < granules; granule++) {
+            // LDG is the instruction that loads a tag.
+            run.takeIfEnabled(new Ldg(mm, va, granule));
+        }
+    }
+
+    /** Whether the page at an address is in swap, waits for tag storage, or has {@code PROT_NONE}. */
+    private boolean isInaccessible(MmId mm, Va va) {
+        Machine m = run.machine();
+        boolean isPresentButInaccessible = m.mm(mm).ptes().get(va) instanceof Pte.Present entry
+                && (entry.waits() || !entry.prot().readable());
+        return isPresentButInaccessible || isInSwap(mm, va);
+    }
+
+    private boolean isInSwap(MmId mm, Va va) {
+        return KernelGoals.slotAt(run.machine(), mm, va) != null;
+    }
+
+    /**
+     * Whether a shortage explains why a page is inaccessible: no frame is free, or the PTE waits until storage for the
+     * page's tags is reserved. Frames that were taken offline, and data that cannot leave tag storage, can cause that.
+     */
+    private boolean isBlockedByMemoryShortage(MmId mm, Va va) {
+        if (Finishing.isOutOfMemory(run.machine())) {
+            return true;
+        }
+        return run.machine().mm(mm).ptes().get(va) instanceof Pte.Present entry && entry.waits();
+    }
+}

@@ -1,0 +1,121 @@
+package dev.pagetwin.checker.model.twin.cleanup;
+
+import dev.pagetwin.checker.model.twin.steps.Goal;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.swap.SwapIn;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Chooses a step among candidates, and the free frames or swap slots for it. This is the base of {@link KernelGoals}.
+ *
+ * <p>A candidate such as {@code new SwapIn.Lookup(mm, va)} only describes a step, and runs nothing. A step is
+ * <em>possible</em> if the specification accepts it in the state {@code m}, and the user allows its operation.
+ *
+ * <p>Where the kernel has a choice, this class always chooses the same way. Random tests override the first three
+ * methods to vary the choices.
+ */
+public abstract class StepChooser {
+    /** The order of a single page. */
+    static final int ORDER_0 = 0;
+
+    /** Accepts the operations that the user allows. */
+    private final Predicate<Op> allowed;
+
+    /** Chooses a free page frame whenever a step needs one. */
+    private final Placement frames;
+
+    /** Chooses a free swap slot whenever a step needs one. */
+    private final Placement slots;
+
+    StepChooser(Predicate<Op> allowed, Placement frames, Placement slots) {
+        this.allowed = allowed;
+        this.frames = frames;
+        this.slots = slots;
+    }
+
+    /** Whether the next step of a call handles the PTEs of a large folio together. */
+    protected boolean batchesPtes() {
+        return true;
+    }
+
+    /** Whether the next swap-in bypasses the swap cache, if it can. */
+    protected boolean bypassesSwapCache() {
+        return false;
+    }
+
+    /** The index of the process with which a reverse map walk begins. */
+    protected int firstMappingProcess(int processes) {
+        return 0;
+    }
+
+    /** The first of the steps that is possible, or null. */
+    protected final @Nullable Op first(Machine m, Op... steps) {
+        for (Op op : steps) {
+            if (isEnabled(m, op) && allowed.test(op)) {
+                return op;
+            }
+        }
+        return null;
+    }
+
+    /** Whether the specification accepts the step. Its guard returns the reason for a rejection, or null. */
+    static boolean isEnabled(Machine m, Op op) {
+        return op.guard(m) == null;
+    }
+
+    /** A goal of a single step: the first of the choices that is possible. */
+    protected final Goal step(Op... choices) {
+        Goal goal = m -> first(m, choices);
+        return goal.once();
+    }
+
+    /**
+     * Walks the PTEs and migration entries of a folio, as a reverse map walk does, and builds a step for each. Returns
+     * the first of these steps that is possible, or null.
+     */
+    protected final @Nullable Op atMapping(Machine m, Pfn head, BiFunction<MmId, Va, Op> step) {
+        List<MmId> mms = m.mms().keys();
+        int firstMm = firstMappingProcess(mms.size());
+        for (int turn = 0; turn < mms.size(); turn++) {
+            MmId mm = mms.get((firstMm + turn) % mms.size());
+            Mm space = m.mm(mm);
+            for (int index = 0; index < m.bounds().vas(); index++) {
+                Va va = Va.of(index);
+                Pfn page = space.page(va);
+                boolean refersToFolio = page != null && m.head(page).equals(head);
+                Op op = refersToFolio ? first(m, step.apply(mm, va)) : null;
+                if (op != null) {
+                    return op;
+                }
+            }
+        }
+        return null;
+    }
+
+    /** Builds a step with 2^order free frames. Returns null if no frames make it possible. */
+    protected final @Nullable Op withFrames(Machine m, int order, Function<Pfn, Op> step) {
+        // The placement works with frame numbers. The lambdas say whether a frame is free, and build the step for it.
+        return frames.choose(m, order, pfn -> m.free(Pfn.of(pfn)), pfn -> step.apply(Pfn.of(pfn)), allowed);
+    }
+
+    /** Builds a step with 2^order free swap slots. Returns null if no slots make it possible. */
+    final @Nullable Op withSlots(Machine m, int order, Function<SlotId, Op> step) {
+        return slots.choose(
+                m,
+                order,
+                slot -> m.slot(SlotId.of(slot)).state() == SlotState.FREE,
+                slot -> step.apply(SlotId.of(slot)),
+                allowed);
+    }
+}

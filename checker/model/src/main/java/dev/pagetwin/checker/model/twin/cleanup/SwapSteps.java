@@ -1,0 +1,117 @@
+package dev.pagetwin.checker.model.twin.cleanup;
+
+import static dev.pagetwin.checker.model.twin.cleanup.StepChooser.ORDER_0;
+import static dev.pagetwin.spec.op.Op.Alloc.OK;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.id.SwapDeviceState;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.shmem.Pageout;
+import dev.pagetwin.spec.op.shmem.Shmem;
+import dev.pagetwin.spec.op.swap.FreeSwap;
+import dev.pagetwin.spec.op.swap.Readahead;
+import dev.pagetwin.spec.op.swap.Reclaim;
+import dev.pagetwin.spec.op.swap.Swapoff;
+import dev.pagetwin.spec.op.swap.Unuse;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Finds the next step of a swap-out or a swapoff, for {@link KernelGoals}.
+ *
+ * <p>In the arguments of a step, {@code OK} lets an allocation succeed, and {@code busy = false} means that no other
+ * task holds a transient reference to the page.
+ */
+final class SwapSteps {
+    private SwapSteps() {}
+
+    /**
+     * The next step of swapping a folio out, or null. The folio's lock shows how far the swap-out has got. An unlocked
+     * folio must first be isolated. After that, a shmem folio has the lock {@code PAGEOUT}, and an anonymous folio has
+     * the lock {@code RECLAIM}.
+     */
+    static @Nullable Op ofSwapOut(StepChooser chooser, Machine m, Pfn head) {
+        Folio folio = m.folio(head);
+        if (folio.lock() == FolioLock.PAGEOUT) {
+            Op unmap = chooser.atMapping(m, head, Pageout.Unmap::new);
+            return unmap != null ? unmap : chooser.withSlots(m, ORDER_0, slot -> new Pageout.Writepage(head, slot, OK));
+        }
+        if (folio.lock() == FolioLock.RECLAIM) {
+            // Both steps are enabled only once the last PTE is unmapped.
+            Op writeOrDrop =
+                    folio.dirty() ? new Reclaim.Writeback(head, OK) : new Reclaim.Drop(head, /* busy= */ false);
+            Op afterUnmap = chooser.first(m, writeOrDrop);
+            return afterUnmap != null ? afterUnmap : chooser.atMapping(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
+        }
+        // The folio is not isolated yet. A write to swap that is in progress must end first. If no step applies, the
+        // folio is anonymous and not in the swap cache, and needs swap slots.
+        Op isolate = chooser.first(m, new Reclaim.EndWriteback(head), new Reclaim.Isolate(head), new Pageout.Isolate(head));
+        return isolate != null ? isolate : chooser.withSlots(m, folio.order(), slot -> new Reclaim.AddToSwap(head, slot));
+    }
+
+    /** The next step by which a swapoff brings back the page at an address, or null. */
+    static @Nullable Op ofUnuse(StepChooser chooser, Machine m, MmId mm, Va va) {
+        if (!m.alive(mm)) {
+            return null;
+        }
+        Offset shmemOffset = m.offset(mm, va);
+        SlotId slot = KernelGoals.slotAt(m, mm, va);
+        if (slot == null) {
+            return null;
+        }
+        boolean isInSwapCache = m.cachedAt(slot) != null;
+        if (!isInSwapCache) {
+            return chooser.withFrames(m, ORDER_0, page -> new Readahead(slot, page));
+        }
+        return chooser.first(m, shmemOffset == null ? new Unuse(mm, va) : new Shmem.Unuse(shmemOffset));
+    }
+
+    /** The next step that empties a slot of the device in swapoff, or else the step that ends the swapoff, or null. */
+    static @Nullable Op ofSwapoff(StepChooser chooser, Machine m) {
+        for (SlotId slot : m.bounds().slotIds()) {
+            boolean needsEmptying = m.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF
+                    && m.slot(slot).state() != SlotState.FREE;
+            Op op = needsEmptying ? ofEmptyingSlot(chooser, m, slot) : null;
+            if (op != null) {
+                return op;
+            }
+        }
+        Op[] finishSteps = m.bounds().deviceIds().stream().map(Swapoff.Finish::new).toArray(Op[]::new);
+        return chooser.first(m, finishSteps);
+    }
+
+    /**
+     * The next step of {@code try_to_unuse} for a slot in use, or null. It reads the slot into the swap cache, gives
+     * the page to each shmem offset and PTE that refers to the slot, and then frees the slot.
+     */
+    private static @Nullable Op ofEmptyingSlot(StepChooser chooser, Machine m, SlotId slot) {
+        Pfn cached = m.cachedAt(slot);
+        if (cached == null) {
+            return chooser.withFrames(m, ORDER_0, page -> new Readahead(slot, page));
+        }
+        List<Op> steps = new ArrayList<>();
+        for (Offset offset : m.file().entries().keys()) {
+            if (slot.equals(m.file().swapped(offset))) {
+                steps.add(new Shmem.Unuse(offset));
+            }
+        }
+        for (MmId mm : m.mms().keys()) {
+            for (Va va : m.mm(mm).ptes().keys()) {
+                if (slot.equals(KernelGoals.slotAt(m, mm, va))) {
+                    steps.add(new Unuse(mm, va));
+                }
+            }
+        }
+        steps.add(new FreeSwap(m.head(cached)));
+        return chooser.first(m, steps.toArray(Op[]::new));
+    }
+}

@@ -1,0 +1,48 @@
+package dev.pagetwin.checker.model.twin.harm;
+
+import dev.pagetwin.spec.Checks.Place;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/**
+ * Fills in the sentence that an invariant or a monitor has for its violations, for {@link HarmFinder} and {@link
+ * RiskFinder}.
+ *
+ * <p>The {@link Place} of a violation is a list of ids, such as the process A and the address v0. In a template,
+ * <code>{0}</code> stands for the first id and <code>{1}</code> for the rest. So <code>the data that {0} stored at {1}
+ * is lost</code> becomes "the data that A stored at v0 is lost". In a template without <code>{1}</code>,
+ * <code>{0}</code> stands for all ids. A template may end in a consequence, after the separator {@link Harm.Event#SO}.
+ */
+final class HarmTemplates {
+    /** Splits a template into text and placeholders. It matches the empty string before and after each placeholder. */
+    private static final Pattern AROUND_PLACEHOLDER = Pattern.compile("(?=\\{[01]})|(?<=\\{[01]})");
+
+    private HarmTemplates() {}
+
+    /** Puts the place of a violation into the template of its property. */
+    static Harm fill(String property, String template, Place place) {
+        String[] eventAndConsequence = template.split(Harm.Event.SO, 2);
+        List<Object> parts = place.parts();
+        boolean splitsPlace = template.contains("{1}") && parts.size() > 1;
+        List<Object> phrase = new ArrayList<>();
+        for (String piece : AROUND_PLACEHOLDER.split(eventAndConsequence[0])) {
+            switch (piece) {
+                case "{0}" -> addSpaced(phrase, splitsPlace ? parts.subList(0, 1) : parts);
+                case "{1}" -> addSpaced(phrase, splitsPlace ? parts.subList(1, parts.size()) : parts);
+                default -> phrase.add(piece);
+            }
+        }
+        Harm.Event event = Harm.Event.of(property, phrase.toArray());
+        return eventAndConsequence.length == 1 ? event : event.so(eventAndConsequence[1]);
+    }
+
+    private static void addSpaced(List<Object> phrase, List<Object> parts) {
+        for (int i = 0; i < parts.size(); i++) {
+            if (i > 0) {
+                phrase.add(" ");
+            }
+            phrase.add(parts.get(i));
+        }
+    }
+}

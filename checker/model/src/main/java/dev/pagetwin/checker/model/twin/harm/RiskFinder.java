@@ -1,0 +1,161 @@
+package dev.pagetwin.checker.model.twin.harm;
+
+import static dev.pagetwin.checker.model.twin.harm.HarmFinder.disagreement;
+
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks.Place;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.invariant.Invariant;
+import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Finds a wrong state that has lost nothing yet, but may lead to a loss. An example is a dirty page that is marked
+ * clean. {@link ImpactRun} asks for such a risk if {@link HarmFinder} finds no harm.
+ *
+ * <p>Throughout, {@code before} is the state before the failed step, {@code after} is the implementation's state after
+ * it, and {@code expected} is the specification's.
+ */
+final class RiskFinder {
+    private RiskFinder() {}
+
+    /**
+     * The potential effect of a step that has caused no loss yet, or null.
+     *
+     * @param expected the specification's state after the step
+     * @param sameResult whether both sides returned the same result. If not, their folios may differ for a good reason,
+     *     and are not compared
+     */
+    static @Nullable Harm findRisk(
+            Machine before, Machine expected, Machine after, Accounting accounting, Stores stores, boolean sameResult) {
+        for (Invariant invariant : Invariants.ALL) {
+            // risk() is the template for a violation that may lead to a loss. It is empty if there is no such danger.
+            Place place = invariant.risk().isEmpty() ? null : HarmFinder.firstViolation(invariant, after, accounting);
+            if (place != null) {
+                return HarmTemplates.fill(invariant.name(), invariant.risk(), place);
+            }
+        }
+        Harm risk = findWrongMapping(before, expected, after);
+        if (risk == null) {
+            risk = findWronglyCleanPage(expected, after, stores);
+        }
+        if (risk == null && sameResult) {
+            risk = findWrongFolio(expected, after);
+        }
+        return risk;
+    }
+
+    /** Finds a VMA or PTE whose attributes differ from those that the process has requested. */
+    private static @Nullable Harm findWrongMapping(Machine before, Machine expected, Machine after) {
+        for (MmId id : after.mms().keys()) {
+            Mm actual = after.mm(id);
+            // A process that the specification lacks is compared with itself, which leaves only the PTE checks.
+            Mm specified = expected.mms().has(id) ? expected.mm(id) : actual;
+            for (Va va : actual.vmas().keys()) {
+                Vma vma = actual.vmas().at(va);
+                Pte pte = actual.ptes().get(va);
+                if (!specified.vmas().has(va)) {
+                    return disagreement(id, " has a VMA at ", va, " that it did not request");
+                }
+                if (specified.vmas().at(va).mte() && !vma.mte()) {
+                    return disagreement("accesses by ", id, " to ", va, " are no longer tag-checked");
+                }
+                boolean wasPresent = before.mms().has(id) && before.mm(id).present(va) != null;
+                // A page that was in swap before the step may stay there. Only a new swap-out is wrong.
+                if (vma.locked() && wasPresent && pte instanceof Pte.Swap) {
+                    return disagreement(id, " has mlocked ", va, ", but it is swapped out");
+                }
+                // Protections are ordered by how much they permit. A call that holds the mmap lock may have changed the
+                // VMA, but not yet its PTEs.
+                if (!after.mmapLocked(id)
+                        && pte instanceof Pte.Mapped entry
+                        && entry.prot().compareTo(vma.prot()) > 0) {
+                    return disagreement(id, " has a PTE at ", va, " that permits more than its VMA");
+                }
+            }
+        }
+        return null;
+    }
+
+    /** Finds a mapped page that is treated as clean, although the specification would write it to swap first. */
+    private static @Nullable Harm findWronglyCleanPage(Machine expected, Machine after, Stores stores) {
+        for (MmId id : after.mms().keys()) {
+            if (!expected.mms().has(id)) {
+                continue;
+            }
+            for (Va va : after.mm(id).ptes().keys()) {
+                Pte pte = after.mm(id).ptes().at(va);
+                Pfn specified = folioOf(expected, expected.mm(id).ptes().get(va));
+                Pfn actual = folioOf(after, pte);
+                boolean mustBeDirty = specified != null && isDirty(expected, specified);
+                // If the PTE is a swap entry and no folio is in the swap cache, the implementation relies on the copy
+                // in swap. That amounts to treating the page as clean.
+                boolean countsAsClean = actual == null ? pte instanceof Pte.Swap : !isDirty(after, actual);
+                if (mustBeDirty && countsAsClean) {
+                    boolean wasStoredByProcess =
+                            expected.mm(id).vmas().has(va) && stores.explain(Stores.ANY_KIND, id, va, expected.stored(id, va));
+                    Harm.Event event = wasStoredByProcess
+                            ? disagreement("the content that ", id, " stored at ", va, " is wrongly marked clean")
+                            : disagreement("the content of ", id, " at ", va, " is wrongly marked clean");
+                    return event.so("reclaim may discard it");
+                }
+            }
+        }
+        return null;
+    }
+
+    /**
+     * The head page of the folio that holds a PTE's content: the mapped page, the page in the swap cache, or the page
+     * to which a migration entry will be remapped. Null if the content is not in memory.
+     */
+    private static @Nullable Pfn folioOf(Machine m, @Nullable Pte pte) {
+        Pfn page = null;
+        if (pte instanceof Pte.Present entry) {
+            page = entry.page();
+        } else if (pte instanceof Pte.Swap nonPresent) {
+            page = m.cachedAt(nonPresent.slot());
+        } else if (pte instanceof Pte.Migration moving) {
+            page = m.migrationTarget(moving.page());
+        }
+        return page == null || m.free(page) ? null : m.head(page);
+    }
+
+    /** Whether the folio, or any PTE that maps it, is dirty. */
+    private static boolean isDirty(Machine m, Pfn head) {
+        if (m.folio(head).dirty()) {
+            return true;
+        }
+        int dirtyPtes = m.entries(
+                Pte.Present.class, pte -> pte.dirty() && m.head(pte.page()).equals(head));
+        return dirtyPtes > 0;
+    }
+
+    /** Finds a folio that is wrongly free, wrongly clean, or left locked with no call in progress. */
+    private static @Nullable Harm findWrongFolio(Machine expected, Machine after) {
+        boolean noCallInProgress = !after.mms().any(mm -> mm.call() != null);
+        for (Pfn page : expected.folios().keys()) {
+            Folio actual = after.folios().get(page);
+            if (actual == null) {
+                // No folio starts at this frame. That is a risk only if the frame is free, not if it is a tail page.
+                if (after.free(page)) {
+                    return disagreement("page frame ", page, " is freed while still in use");
+                }
+            } else if (noCallInProgress
+                    && actual.locked()
+                    && !expected.folio(page).locked()) {
+                return disagreement("page frame ", page, " is never unlocked").so("its waiters hang");
+            } else if (isDirty(expected, page) && !isDirty(after, page)) {
+                return disagreement("page frame ", page, " is wrongly marked clean")
+                        .so("reclaim may discard its content");
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,84 @@
+package dev.pagetwin.checker.model.twin.state;
+
+import dev.pagetwin.impl.KernelView;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.Pfn;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The part of the {@link Abstraction} for reference counts and leaks. The counters are the refcount and the mapcount of
+ * each page, the swap count of each slot, and for each block of dynamic tag storage the number of pages that have their
+ * tags in it.
+ */
+final class CounterAbstraction {
+    private final KernelView view;
+    private final Bounds bounds;
+
+    CounterAbstraction(KernelView view, Bounds bounds) {
+        this.view = view;
+        this.bounds = bounds;
+    }
+
+    /** The implementation's counters, and the saved tags that have leaked. */
+    Accounting accounting(Machine spec) {
+        List<String> leakedTags = leakedTags();
+        boolean hasDynamicTagStorage = spec.managed();
+        List<Pfn> framesWithDynamicStorage =
+                hasDynamicTagStorage ? spec.bounds().pfns() : List.of();
+        return new Accounting(
+                IdMap.of(spec.bounds().pfns(), id -> view.refcount(id.index())),
+                IdMap.of(spec.bounds().pfns(), id -> view.mapcount(id.index())),
+                IdMap.of(spec.bounds().slotIds(), id -> view.users(id.index())),
+                IdMap.of(
+                        framesWithDynamicStorage,
+                        id -> beginsStorageBlock(id.index()) ? view.blockUsers(id.index()) : null),
+                List.copyOf(leakedTags));
+    }
+
+    /** Describes each set of saved tags that the design keeps although nothing needs it. */
+    List<String> leakedTags() {
+        List<String> leakedTags = new ArrayList<>();
+        view.leakedTags(leakedTags::add);
+        return leakedTags;
+    }
+
+    /** Whether the implementation's counters have the expected values. */
+    boolean agreesOnCounts(ReferenceCounts expectedCounts) {
+        for (int pfn = 0; pfn < bounds.pages(); pfn++) {
+            if (expectedCounts.references(pfn) != view.refcount(pfn)
+                    || expectedCounts.mappings(pfn) != view.mapcount(pfn)) {
+                return false;
+            }
+        }
+        for (int slot = 0; slot < bounds.slots(); slot++) {
+            if (expectedCounts.users(slot) != view.users(slot)) {
+                return false;
+            }
+        }
+        return agreesOnBlocks(expectedCounts);
+    }
+
+    /** Whether the blocks of dynamic tag storage begin at the expected frames, and have the expected user counts. */
+    boolean agreesOnBlocks(ReferenceCounts expectedCounts) {
+        for (Pfn page : expectedCounts.managed()) {
+            boolean isBlockStart = expectedCounts.beginsBlock(page);
+            int frame = page.index();
+            if (isBlockStart != beginsStorageBlock(frame)) {
+                return false;
+            }
+            if (isBlockStart && expectedCounts.storageUsers(frame) != view.blockUsers(frame)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Whether a frame is the first of a block of dynamic tag storage, in the implementation. */
+    private boolean beginsStorageBlock(int pfn) {
+        return view.blockAround(pfn) == pfn;
+    }
+}

@@ -1,0 +1,121 @@
+package dev.pagetwin.checker.model.twin.state;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.monitor.Agent;
+import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.Set;
+import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
+
+/**
+ * The format in which the {@link EventLog} stores hardware events: five numbers for each, its type and four arguments.
+ * An event is addressed by the index of its first number in the log.
+ */
+final class EventCodec {
+    /** The types of event, each with its arguments. Booleans are 0 or 1, and unused arguments are 0. */
+    enum EventType {
+        /** A frame was allocated: PFN. */
+        ALLOCATED,
+        /** All tags of a page were written: PFN. */
+        TAGS_WRITTEN,
+        /** {@code PG_mte_tagged} was set: PFN. */
+        FLAG_SET,
+        /** Tags were written for a page that has no tag storage reserved: PFN. */
+        TAGS_WRITTEN_WITHOUT_STORAGE,
+        /** A block of tag storage begins to hold tags: its first PFN, and whether its dirty data is still cached. */
+        BLOCK_RESERVED,
+        /** A tag storage block is free for data: its first PFN, and a page with cached dirty tags, or -1. */
+        BLOCK_RELEASED,
+        /** The kernel has called {@code might_sleep}: whether it was in atomic context. */
+        MIGHT_SLEEP,
+        /** A PTE was written: mm, virtual page, old PTE, new PTE. */
+        PTE_WRITTEN,
+        /** A PMD was written: mm, first virtual page, old value, new value. */
+        PMD_WRITTEN,
+        /** A TLB flush on all CPUs: mm, first and last virtual page, and whether devices were flushed too. */
+        FLUSHED,
+        /** A TLB flush that leaves out the other CPU: mm, first and last virtual page. */
+        FLUSHED_LOCALLY
+    }
+
+    /** An event is its type and four arguments. */
+    static final int EVENT_WORDS = 5;
+
+    /** An agent is something with a TLB: this CPU, the other CPU, or a device. */
+    private static final Set<Agent> ALL_AGENTS = Set.of(Agent.values());
+
+    private static final Set<Agent> ALL_CPUS = Set.of(Agent.CPU, Agent.OTHER_CPU);
+
+    private static final Set<Agent> ALL_BUT_OTHER_CPU = Set.of(Agent.CPU, Agent.DEVICE);
+
+    private EventCodec() {}
+
+    static void append(LongArrayList log, EventType type, int first, int second, long third, long fourth) {
+        log.add(type.ordinal());
+        log.add(first);
+        log.add(second);
+        log.add(third);
+        log.add(fourth);
+    }
+
+    /** Decodes the event that begins at this index of the log. {@link EventType} lists its four arguments. */
+    static HardwareEvent decode(LongArrayList log, int at, Bounds bounds) {
+        int first = (int) log.get(at + 1);
+        int second = (int) log.get(at + 2);
+        long third = log.get(at + 3);
+        long fourth = log.get(at + 4);
+        EventType type = EventType.values()[(int) log.get(at)];
+        return switch (type) {
+            case ALLOCATED -> new HardwareEvent.Allocated(Pfn.of(first));
+            case TAGS_WRITTEN -> new HardwareEvent.TagsWritten(Pfn.of(first));
+            case FLAG_SET -> new HardwareEvent.FlagSet(Pfn.of(first));
+            case TAGS_WRITTEN_WITHOUT_STORAGE -> new HardwareEvent.TagsWrittenWithoutStorage(Pfn.of(first));
+            case BLOCK_RESERVED -> {
+                boolean hasDirtyData = second == 1;
+                yield new HardwareEvent.BlockReserved(Pfn.of(first), hasDirtyData);
+            }
+            case BLOCK_RELEASED -> {
+                Pfn pageWithDirtyTags = PageAbstraction.pfnOrNull(second);
+                yield new HardwareEvent.BlockReleased(Pfn.of(first), pageWithDirtyTags);
+            }
+            case MIGHT_SLEEP -> new HardwareEvent.MightSleep(/* atomic= */ first == 1);
+            case PTE_WRITTEN, PMD_WRITTEN -> {
+                int pages = type == EventType.PMD_WRITTEN ? 1 << bounds.order() : 1;
+                // A translation is a decoded PTE, and is null if the PTE is invalid.
+                HardwareEvent.Translation before = PteAbstraction.translation(bounds, third);
+                HardwareEvent.Translation after = PteAbstraction.translation(bounds, fourth);
+                yield new HardwareEvent.PteWritten(MmId.of(first), Va.of(second), pages, before, after);
+            }
+            case FLUSHED -> {
+                boolean reachesDevices = fourth == 1;
+                yield flush(first, second, (int) third, reachesDevices ? ALL_AGENTS : ALL_CPUS);
+            }
+            case FLUSHED_LOCALLY -> flush(first, second, (int) third, ALL_BUT_OTHER_CPU);
+        };
+    }
+
+    /** A flush of a range of addresses from the TLBs of these agents. */
+    private static HardwareEvent flush(int mm, int firstVa, int lastVa, Set<Agent> agents) {
+        return new HardwareEvent.Flushed(MmId.of(mm), Va.of(firstVa), Va.of(lastVa), agents);
+    }
+
+    // ---- reading the write of a PTE without decoding it
+
+    static boolean isPteWrite(LongArrayList log, int at) {
+        return log.get(at) == EventType.PTE_WRITTEN.ordinal();
+    }
+
+    static int mmOfPteWrite(LongArrayList log, int at) {
+        return (int) log.get(at + 1);
+    }
+
+    static int vaOfPteWrite(LongArrayList log, int at) {
+        return (int) log.get(at + 2);
+    }
+
+    static long oldValueOfPteWrite(LongArrayList log, int at) {
+        return log.get(at + 3);
+    }
+}

@@ -1,0 +1,194 @@
+package dev.pagetwin.checker.model.twin.state;
+
+import dev.pagetwin.impl.KernelView;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.TagState;
+import dev.pagetwin.spec.refinement.Refinement;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Destination;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Tags;
+import java.util.Objects;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The part of the {@link Abstraction} for page frames: reads the implementation's folios, and the data and tags of its
+ * pages. {@code spec} is the specification's state.
+ */
+final class PageAbstraction {
+    private final KernelView view;
+
+    /** A scratch buffer for the tags of one page, with one tag in each byte. */
+    private final byte[] tags;
+
+    /** A scratch buffer for the tags of one page, with two tags in each byte. */
+    private final byte[] packedTags;
+
+    /** Compares {@link #packedTags} with the specification's tags. */
+    private final EqualTags equalTags;
+
+    PageAbstraction(KernelView view, Bounds bounds, byte[] tagBuffer) {
+        this.view = view;
+        this.tags = tagBuffer;
+        this.packedTags = new byte[view.geometry().tagBytes()];
+        this.equalTags = new EqualTags(bounds.pages(), bounds.granules());
+    }
+
+    /** The implementation uses a negative number for "no page". */
+    static @Nullable Pfn pfnOrNull(int pfn) {
+        return pfn < 0 ? null : Pfn.of(pfn);
+    }
+
+    /** The implementation's folio that begins at this frame; null for a free frame or a tail page. */
+    @Nullable
+    Folio folioAt(int pfn) {
+        return isHead(pfn) ? folio(pfn) : null;
+    }
+
+    private boolean isHead(int pfn) {
+        return !view.free(pfn) && view.head(pfn) == pfn;
+    }
+
+    /** The implementation's folio with this head page. */
+    private Folio folio(int pfn) {
+        int slot = view.folioSlot(pfn);
+        Pfn migrationTarget = pfnOrNull(view.migrationTo(pfn));
+        return new Folio(
+                view.order(pfn),
+                view.lock(pfn),
+                migrationTarget == null
+                        ? null
+                        : new Destination(migrationTarget, view.moved(pfn), view.awaitsCopy(pfn)),
+                view.dirty(pfn),
+                view.writeback(pfn),
+                slot < 0 ? null : SlotId.of(slot),
+                view.lazyFree(pfn),
+                view.ksm(pfn));
+    }
+
+    /** The content of a page as it really is, except that a free page's data and an untagged page's tags read as 0. */
+    Page actualPage(int pfn) {
+        int data = view.free(pfn) ? 0 : view.data(pfn);
+        TagState state = view.tagState(pfn);
+        boolean exclusive = view.anonExclusive(pfn);
+        boolean reserved = view.reserved(pfn);
+        if (state != TagState.TAGGED) {
+            return new Page(data, Tags.zero(tags.length), state, exclusive, reserved);
+        }
+        // Fills "tags", and uses packedTags as scratch space.
+        view.tags(pfn, packedTags, tags);
+        return new Page(data, Tags.of(tags), TagState.TAGGED, exclusive, reserved);
+    }
+
+    /**
+     * The content of a page. The implementation may restore tags earlier or later than the specification, while no
+     * program can see them. The page is then returned with the specification's tags.
+     */
+    Page pageWithTolerances(Pfn id, Machine spec) {
+        int pfn = id.index();
+        Page page = actualPage(pfn);
+        Page specified = spec.page(id);
+        boolean hasExtraTags = page.tagged() && !specified.tagged();
+        boolean hasTagsEarly = hasExtraTags && isAllocatedButUnmapped(id, spec) && mayHaveTagsEarly(id, page, spec);
+        // "Installs" means that a swap fault is about to set the PTE for the page.
+        boolean getsTagsLate = !page.tagged() && specified.tagged() && spec.installs(id);
+        return hasTagsEarly || getsTagsLate ? specified.withData(page.data()) : page;
+    }
+
+    private boolean isAllocatedButUnmapped(Pfn id, Machine spec) {
+        return view.mapcount(id.index()) == 0 && !spec.free(id);
+    }
+
+    /**
+     * Whether an unmapped page may have tags that the specification has not restored yet. There are two cases:
+     *
+     * <ul>
+     *   <li>The page is in the swap cache, and its tags are the saved tags of its slot.
+     *   <li>A swap fault holds the page, but the page has since left the swap cache. The fault will drop the page
+     *       without mapping it, so its tags do not matter.
+     * </ul>
+     */
+    private boolean mayHaveTagsEarly(Pfn id, Page page, Machine spec) {
+        SlotId slot = spec.slotOf(swapCacheHolder(id, spec));
+        if (slot == null) {
+            // A fault that bypasses the swap cache never had its page there, and will map it. So it does not count.
+            return spec.mms()
+                    .any(mm -> mm.call() instanceof Call.SwappingIn swapIn
+                            && !swapIn.bypass()
+                            && Objects.equals(id, swapIn.page()));
+        }
+        return page.tags().equals(spec.tagStore().saved().get(slot));
+    }
+
+    /**
+     * Returns the page that is in the swap cache on behalf of this page. That is the page itself, unless it takes part
+     * in a migration. The source of a migration stays in the swap cache until the migration is committed, when
+     * the destination replaces it.
+     */
+    private static Pfn swapCacheHolder(Pfn id, Machine spec) {
+        if (spec.folio(id).moved()) {
+            // The page is the source of a migration that is committed.
+            return spec.migrationTarget(id);
+        }
+        // If the page is the destination of a migration that is not committed yet, the source still has the entry.
+        Pfn head = spec.head(id);
+        Pfn source = spec.folios()
+                .first(folio -> folio.copyUncommitted() && folio.destination().equals(head));
+        return source == null ? id : source.plus(id.index() - head.index());
+    }
+
+    /** Whether all folios and pages equal those of the specification, without any tolerance. */
+    boolean agreesOnFrames(Machine spec) {
+        for (Pfn id : spec.bounds().pfns()) {
+            if (!agreesOnFrame(id, spec)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Compares the page's content exactly, and its folio if it is a head page. */
+    private boolean agreesOnFrame(Pfn id, Machine spec) {
+        int pfn = id.index();
+        if (!Objects.equals(folioAt(pfn), spec.folios().get(id))) {
+            return false;
+        }
+        Page specified = spec.page(id);
+        TagState state = view.tagState(pfn);
+        boolean matches = specified.data() == (view.free(pfn) ? 0 : view.data(pfn))
+                && specified.tagState() == state
+                && specified.exclusive() == view.anonExclusive(pfn)
+                && specified.reserved() == view.reserved(pfn);
+        if (!matches) {
+            return false;
+        }
+        if (state != TagState.TAGGED) {
+            // The tags of an untagged page read as zero.
+            return specified.tags().isZero();
+        }
+        view.packedTags(pfn, packedTags);
+        return equalTags.areEqual(pfn, specified.tags(), packedTags);
+    }
+
+    /**
+     * Returns the specification's state, except that each allocated page has its tags and tag flags from the
+     * implementation.
+     */
+    Machine withActualTags(Machine spec) {
+        Machine updated = spec;
+        for (Pfn head : spec.folios().keys()) {
+            int pages = spec.folios().at(head).pages();
+            for (int i = 0; i < pages; i++) {
+                Pfn id = head.plus(i);
+                if (!agreesOnFrame(id, spec)) {
+                    updated = updated.withPage(id, Refinement.withTagsOf(actualPage(id.index()), spec.page(id)));
+                }
+            }
+        }
+        return updated;
+    }
+}

@@ -1,0 +1,141 @@
+package dev.pagetwin.checker.model.twin.state;
+
+import dev.pagetwin.impl.KernelView;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
+
+/**
+ * Complements the {@link Abstraction} with raw PTEs: reads and decodes them as the MMU sees them, for the {@link
+ * EventLog} and for reports.
+ *
+ * <p>A contpte block is an aligned group of PTEs that arm64 can join into one TLB entry, by setting {@code PTE_CONT}.
+ */
+public final class PteAbstraction {
+    private final KernelView view;
+    private final Bounds bounds;
+
+    public PteAbstraction(KernelView view, Bounds bounds) {
+        this.view = view;
+        this.bounds = bounds;
+    }
+
+    /**
+     * Decodes a raw PTE as the MMU would; null if it is invalid. A PTE whose young bit is clear counts as valid,
+     * because the TLB may have cached the translation before that bit was cleared.
+     */
+    public static HardwareEvent.@Nullable Translation translation(Bounds bounds, long pte) {
+        return PteCodec.isValid(pte) ? validTranslation(bounds, pte) : null;
+    }
+
+    /** Decodes a raw PTE that is known to be valid. */
+    static HardwareEvent.Translation validTranslation(Bounds bounds, long pte) {
+        return new HardwareEvent.Translation(
+                PteCodec.isZero(pte) ? zeroPage(bounds) : Pfn.of(PteCodec.pfn(pte)),
+                PteCodec.isCont(pte),
+                // "writable" is whether software allows writes, and "writes" is whether hardware allows them. The two
+                // differ for a writable PTE that is still clean.
+                /* writable= */ PteCodec.prot(pte) == Prot.RW,
+                /* writes= */ PteCodec.permits(pte),
+                PteCodec.isTagged(pte),
+                PteCodec.isDirty(pte),
+                PteCodec.isYoung(pte));
+    }
+
+    /** The PFN that stands for the shared zero page. That page is not one of the frames, so it gets the next number. */
+    private static Pfn zeroPage(Bounds bounds) {
+        return new Pfn(bounds.pages());
+    }
+
+    /** The PTE as hardware sees it. */
+    long rawPte(MmId mm, Va va) {
+        return view.rawPte(mm.index(), va.index());
+    }
+
+    /** The raw values of all non-empty PTEs, keyed by mm and virtual page. */
+    public Map<String, Long> rawPtesByAddress(Machine spec) {
+        Map<String, Long> rawPtes = new LinkedHashMap<>();
+        for (MmId mm : spec.bounds().mmIds()) {
+            for (Va va : spec.bounds().vaIds()) {
+                long pte = view.alive(mm.index()) ? view.rawPte(mm.index(), va.index()) : PteCodec.NONE;
+                if (pte != PteCodec.NONE) {
+                    rawPtes.put(mm + " " + va, pte);
+                }
+            }
+        }
+        return rawPtes;
+    }
+
+    /** Whether the implementation forms contpte blocks at all. */
+    boolean usesContpte() {
+        return view.folds();
+    }
+
+    /** Whether the PTE has {@code PTE_CONT}. */
+    public boolean isFolded(MmId mm, Va va) {
+        return view.alive(mm.index()) && PteCodec.isCont(view.rawPte(mm.index(), va.index()));
+    }
+
+    /** A number that identifies the contpte block of a PTE among the blocks of all processes. */
+    static int blockNumber(Bounds bounds, MmId mm, Va va) {
+        // Round down to the start of the block, whose size is a power of two.
+        int firstVa = va.index() & ~(bounds.contPtes() - 1);
+        return mm.index() * bounds.vas() + firstVa;
+    }
+
+    /** The current state of the contpte block around a PTE that the step has written; null if the mm is gone. */
+    HardwareEvent.@Nullable BlockAfterStep blockAround(HardwareEvent.PteWritten written) {
+        int size = bounds.contPtes();
+        int mm = written.mm().index();
+        if (!view.alive(mm)) {
+            return null;
+        }
+        // Round down to the start of the block.
+        int first = written.va().index() / size * size;
+        List<HardwareEvent.@Nullable Translation> entries = new ArrayList<>();
+        Set<Pfn> folios = new HashSet<>();
+        for (int va = first; va < first + size; va++) {
+            HardwareEvent.Translation translation = va < bounds.vas() ? translation(bounds, view.rawPte(mm, va)) : null;
+            entries.add(translation);
+            if (translation != null) {
+                Pfn page = translation.page();
+                // A folio is named by its head page. The zero page has no folio, and stands for itself.
+                folios.add(page.equals(zeroPage(bounds)) ? page : Pfn.of(view.head(page.index())));
+            }
+        }
+        return new HardwareEvent.BlockAfterStep(
+                written.mm(), Va.of(first), Collections.unmodifiableList(entries), folios);
+    }
+
+    /**
+     * Appends to {@code key} everything that {@link #blockAround} reads for the PTE at the virtual page {@code writtenVa}.
+     * Equal keys thus mean equal blocks, which lets the caller cache what it has concluded about a block.
+     */
+    void appendBlock(int mm, int writtenVa, LongArrayList key) {
+        key.add(view.alive(mm) ? 1 : 0);
+        // Round down to the start of the block, whose size is a power of two.
+        int first = writtenVa & ~(bounds.contPtes() - 1);
+        int end = Math.min(first + bounds.contPtes(), bounds.vas());
+        for (int va = first; view.alive(mm) && va < end; va++) {
+            long pte = view.rawPte(mm, va);
+            key.add(pte);
+            if (PteCodec.isValid(pte) && !PteCodec.isZero(pte)) {
+                key.add(view.head(PteCodec.pfn(pte)));
+            }
+        }
+    }
+}
