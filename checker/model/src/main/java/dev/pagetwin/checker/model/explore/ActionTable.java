@@ -6,6 +6,7 @@ import dev.pagetwin.checker.model.twin.QuickChecks;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Actor;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.SavesTags;
 import dev.pagetwin.spec.op.catalog.Finishing;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.catalog.Teardown;
@@ -13,6 +14,7 @@ import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Numbers all operations of a preset, each with each combination of its arguments. The search engine knows an operation
@@ -98,6 +100,15 @@ final class ActionTable {
     /** Whether {@link Teardown} uses the operation to free all memory once no work is in progress. */
     boolean tearsDown(int action) {
         return Teardown.uses(ops[action]);
+    }
+
+    /** The action's operation if it saves tags with an injected allocation failure; otherwise null. */
+    @Nullable
+    SavesTags tagSaveWithInjectedFailure(int action) {
+        if (ops[action] instanceof SavesTags save && save.tagalloc().injects()) {
+            return save;
+        }
+        return null;
     }
 
     List<String> names() {

@@ -200,6 +200,14 @@ final class CoverageCounters {
         races.count(m, sink);
     }
 
+    /** Counts each monitor whose bit is set in the mask. */
+    static void countMonitors(int monitorMask, Sink sink) {
+        // Visit each set bit, lowest first.
+        for (int remaining = monitorMask; remaining != 0; remaining &= remaining - 1) {
+            sink.count(monitor(Integer.numberOfTrailingZeros(remaining)));
+        }
+    }
+
     private static void countIf(boolean met, int counter, Sink sink) {
         if (met) {
             sink.count(counter);

@@ -2,6 +2,8 @@ package dev.pagetwin.checker.model.explore;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.explore.encoding.FolioPermutations;
+import dev.pagetwin.checker.model.explore.encoding.IdKinds;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.LiveRun;

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.explore;
 
+import dev.pagetwin.checker.model.explore.encoding.Bits;
+import dev.pagetwin.checker.model.explore.encoding.Canonicalizer;
+import dev.pagetwin.checker.model.explore.encoding.IdKinds;
 import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.checker.model.twin.state.HiddenState;
 import dev.pagetwin.impl.Kernel;

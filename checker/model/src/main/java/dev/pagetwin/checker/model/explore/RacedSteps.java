@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.model.explore;
 
 import dev.pagetwin.checker.model.explore.engine.Sink;
+import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.checker.model.twin.QuickChecks;
 import dev.pagetwin.impl.Snapshot;
-import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.RacingAccess;
@@ -12,16 +12,18 @@ import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.IntArrayList;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Takes one action of a {@link PairExpander} again and again, each time with an access of another CPU racing at another
+ * Takes a step of a {@link PairExpander} again and again, each time with an access of another CPU racing at another
  * <em>moment</em>: just before one of the operation's PTE writes or reads. There are two kinds of racing access:
  *
  * <ul>
@@ -30,81 +32,120 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  *   <li>A lockless <em>reader</em>, such as fast GUP. A reader changes nothing, so such a run is only checked.
  * </ul>
  *
- * <p>A value named {@code monitorsMet} has one bit for each hardware monitor whose precondition held, or is
- * {@link QuickChecks#WRONG} if the quick checks did not accept the run.
+ * <p>A <em>monitor</em> is a rule about the hardware events of a step. For coverage, this class counts the monitors
+ * that have applied to the runs.
  */
 final class RacedSteps {
+    private static final int NO_MONITORS = 0;
+
     /** The size at which {@link #monitorsOfSafeChanges} is emptied. */
     private static final int MAX_REMEMBERED_CHANGES = 1 << 15;
 
     /** What a run with a racing access has done: its result, the bit that hardware set, and the state after it. */
     private record RaceEffect(Result result, HardwareEvent.Marked mark, Snapshot state) {}
 
-    private final PairExpander expander;
+    /**
+     * The races that a step leaves open.
+     *
+     * @param races the accesses of another CPU to the contpte blocks that the step has written
+     * @param visibleChange encodes what a lockless reader could see of the step: its writes, and the design's state
+     *     before it
+     */
+    record OpenRaces(Set<PteRace> races, LongArrayList visibleChange) {}
 
-    /** The state of the specification in which the action is taken. */
-    private final Machine machine;
+    private final ActionTable actionTable;
+    private final LoadedState loaded;
+    private final LoadedKernel kernel;
+    private final Implementation impl;
+    private final QuickChecks quick;
+    private final PairStepJudge judge;
+    private final boolean presetHasRaces;
 
-    private final int action;
-    private final Sink sink;
+    /** A racing load sets the access flag only in a preset with aging. In any other preset, loads are not raced. */
+    private final boolean loadsSetAccessFlag;
 
     /**
-     * A cache. A key is a <em>change</em>: an encoding of the writes of one step, as a reader could see them. The value
-     * is the {@code monitorsMet} of the readers, which all passed. The same change occurs in many states, and is raced
-     * only once. The expander keeps this cache from one action to the next.
+     * The visible changes for which all readers have passed, each with the bit mask of the monitors that applied. The
+     * same change occurs in many states, and is raced with readers only once.
      */
-    private final Map<LongArrayList, Integer> monitorsOfSafeChanges;
+    private final Map<LongArrayList, Integer> monitorsOfSafeChanges = new HashMap<>();
 
-    RacedSteps(PairExpander expander, int action, Map<LongArrayList, Integer> monitorsOfSafeChanges, Sink sink) {
-        this.expander = expander;
-        this.machine = expander.machine;
-        this.action = action;
-        this.monitorsOfSafeChanges = monitorsOfSafeChanges;
-        this.sink = sink;
+    private long[] loadedDesignState = {};
+
+    RacedSteps(PairSearchParts search, PairStepJudge judge) {
+        this.actionTable = search.actionTable();
+        this.loaded = search.loaded();
+        this.kernel = search.kernel();
+        this.impl = search.impl();
+        this.quick = search.quick();
+        this.judge = judge;
+        this.presetHasRaces = search.question().preset().hasRaces();
+        this.loadsSetAccessFlag = search.question().preset().isOn("age");
     }
 
-    /**
-     * Takes the action with each race at each moment.
-     *
-     * @param change encodes what a reader could see of the action. This method appends a word, and then uses the list
-     *     as the cache key
-     * @param loadsSetFlags whether a racing load can set the access flag. If not, loads are not raced
-     */
-    void takeAll(Set<PteRace> races, LongArrayList change, boolean loadsSetFlags) {
+    /** Call this before the first step from each state, while the kernel is still in the loaded state. */
+    void beginState() {
+        if (presetHasRaces) {
+            loadedDesignState = kernel.saveDesignState();
+        }
+    }
+
+    /** The races of the step that has just run; null if it has none. Races are not combined with other variants. */
+    @Nullable
+    OpenRaces racesOfLastStep() {
+        if (!presetHasRaces || loaded.isTakingVariant()) {
+            return null;
+        }
+        Set<PteRace> races = impl.raceWindows().inWrittenBlocks();
+        if (races.isEmpty()) {
+            return null;
+        }
+        LongArrayList visibleChange = new LongArrayList();
+        quick.appendLastStep(visibleChange);
+        visibleChange.addAll(loadedDesignState);
+        return new OpenRaces(races, visibleChange);
+    }
+
+    /** Takes the action with each race at each moment. */
+    void takeAll(int action, OpenRaces openRaces, Sink sink) {
         List<PteRace> readers = new ArrayList<>();
-        for (PteRace race : races) {
-            if (!race.isPossible(machine)) {
+        for (PteRace race : openRaces.races()) {
+            if (!race.isPossible(loaded.machine())) {
                 continue;
             }
             if (race.access() == RacingAccess.GUP) {
                 readers.add(race);
-            } else if (race.access() == RacingAccess.STORE || loadsSetFlags) {
+            } else if (race.access() == RacingAccess.STORE || loadsSetAccessFlag) {
                 Set<RaceEffect> seenEffects = new HashSet<>();
-                atEachMoment(race, (op, run) -> judgeLoadOrStore(op, race, run, seenEffects));
+                runAtEachMoment(action, race, (op, run) -> judgeLoadOrStore(action, op, race, run, seenEffects, sink));
             }
         }
         // The cache key also covers the number of readers and the kind of operation, packed into one word.
-        change.add(Ops.KINDS.size() * readers.size() + expander.actionTable.kind(action));
+        LongArrayList change = openRaces.visibleChange();
+        change.add(Ops.KINDS.size() * readers.size() + actionTable.kind(action));
         Integer cached = monitorsOfSafeChanges.get(change);
-        int monitorsMet = cached == null ? judgeReaders(readers, change) : cached;
-        PairExpander.countMonitors(monitorsMet, sink);
+        int appliedMonitors = cached == null ? judgeReaders(action, readers, change, sink) : cached;
+        CoverageCounters.countMonitors(appliedMonitors, sink);
     }
 
     /**
      * Runs the action with the race before its first PTE write, then before its second, and so on until the operation
      * ends before the race. Then does the same for its PTE reads. Passes each run to {@code judgeRun}.
      */
-    private void atEachMoment(PteRace race, BiConsumer<Raced, QuickChecks.Race> judgeRun) {
+    private void runAtEachMoment(int action, PteRace race, BiConsumer<Raced, QuickChecks.Race> judgeRun) {
         for (boolean beforeWrite : List.of(true, false)) {
-            boolean reachedMoment = true;
-            for (int number = 1; reachedMoment; number++) {
-                Raced op = new Raced(expander.actionTable.op(action), race.at(beforeWrite, number));
-                QuickChecks.Race run = expander.runRacedVariant(op);
+            boolean hasRacedWithinOperation = true;
+            for (int accessNumber = 1; hasRacedWithinOperation; accessNumber++) {
+                Raced op = new Raced(actionTable.op(action), race.at(beforeWrite, accessNumber));
+                loaded.beginVariant(op);
+                kernel.restore();
+                QuickChecks.Race run = quick.race(op, loaded.machine());
                 judgeRun.accept(op, run);
-                reachedMoment = run.overlapped();
+                hasRacedWithinOperation = run.overlapped();
             }
         }
-        expander.endRacedVariants();
+        loaded.endVariant();
+        kernel.setMayHaveChanged(true);
     }
 
     /**
@@ -112,52 +153,53 @@ final class RacedSteps {
      * bit in a PTE, or if an earlier run had the same effect. Otherwise it must match one of the outcomes that the
      * specification allows for this race.
      */
-    private void judgeLoadOrStore(Raced op, PteRace race, QuickChecks.Race run, Set<RaceEffect> seenEffects) {
+    private void judgeLoadOrStore(
+            int action, Raced op, PteRace race, QuickChecks.Race run, Set<RaceEffect> seenEffects, Sink sink) {
         if (run.monitorsMet() == QuickChecks.WRONG) {
-            expander.judgeInFull(action, sink);
+            judge.judgeInFull(action, sink);
             return;
         }
         HardwareEvent.Marked mark = run.mark();
         if (mark == null) {
             return;
         }
-        boolean isNewEffect = seenEffects.add(new RaceEffect(run.result(), mark, expander.currentSnapshot()));
+        boolean isNewEffect = seenEffects.add(new RaceEffect(run.result(), mark, kernel.currentSnapshot()));
         if (!isNewEffect) {
             return;
         }
-        for (Outcome allowed : race.outcomes(machine, mark.contiguous(), op::apply)) {
-            if (allowed.result().equals(run.result()) && expander.emitIfBothAgree(action, allowed, sink)) {
-                PairExpander.countMonitors(run.monitorsMet(), sink);
+        for (Outcome allowed : race.outcomes(loaded.machine(), mark.contiguous(), op::apply)) {
+            if (allowed.result().equals(run.result()) && judge.emitIfQuickChecksPass(action, allowed, sink)) {
+                CoverageCounters.countMonitors(run.monitorsMet(), sink);
                 return;
             }
-            expander.forgetRefusedState();
+            judge.forgetRefusedState();
         }
-        expander.judgeInFull(action, sink);
+        judge.judgeInFull(action, sink);
     }
 
     /**
-     * Races each reader with the action at each moment, and caches the change if all runs pass. Returns the combined
-     * {@code monitorsMet} of the runs, or 0 (no monitor) after a failure.
+     * Races each reader with the action at each moment, and caches the change if all runs pass. Returns the bit mask of
+     * the monitors that have applied to any of the runs, or an empty mask after a failure.
      */
-    private int judgeReaders(List<PteRace> readers, LongArrayList change) {
+    private int judgeReaders(int action, List<PteRace> readers, LongArrayList change, Sink sink) {
         IntArrayList monitorsOfRuns = new IntArrayList();
         for (PteRace reader : readers) {
-            atEachMoment(reader, (op, run) -> {
+            runAtEachMoment(action, reader, (op, run) -> {
                 monitorsOfRuns.add(run.monitorsMet());
                 if (run.monitorsMet() == QuickChecks.WRONG) {
-                    expander.judgeInFull(action, sink);
+                    judge.judgeInFull(action, sink);
                 }
             });
         }
         if (monitorsOfRuns.contains(QuickChecks.WRONG)) {
-            return 0;
+            return NO_MONITORS;
         }
         if (monitorsOfSafeChanges.size() == MAX_REMEMBERED_CHANGES) {
             monitorsOfSafeChanges.clear();
         }
         // Take the union of the bit sets of all runs.
-        int monitorsMet = monitorsOfRuns.primitiveStream().reduce(0, (first, second) -> first | second);
-        monitorsOfSafeChanges.put(change, monitorsMet);
-        return monitorsMet;
+        int appliedMonitors = monitorsOfRuns.primitiveStream().reduce(0, (first, second) -> first | second);
+        monitorsOfSafeChanges.put(change, appliedMonitors);
+        return appliedMonitors;
     }
 }

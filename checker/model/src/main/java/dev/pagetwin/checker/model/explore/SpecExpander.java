@@ -29,48 +29,51 @@ final class SpecExpander extends MachineExpander {
     @Override
     @Nullable
     Stall stall() {
-        return liveness.check(machine);
+        return liveness.check(loaded.machine());
     }
 
     @Override
     public void initial(Sink sink) {
-        // The initial state is emitted like a successor, at depth + 1.
-        depth = -1;
-        emitSpecification(0, Machine.boot(question.preset().bounds()), sink);
+        loaded.moveBeforeInitialState();
+        emitSpecification(ACTION_OF_INITIAL_STATE, Machine.boot(question.preset().bounds()), sink);
     }
 
     @Override
     public void expand(Sink sink) {
-        coverage.count(machine, sink);
-        if (depth == question.depth()) {
+        coverage.count(loaded.machine(), sink);
+        if (loaded.depth() == question.depth()) {
             sink.count(CoverageCounters.CUT);
             return;
         }
-        descent.begin(machine, sink);
-        boolean stuck = true;
+        progressProof.begin(loaded.machine(), sink);
+        boolean isStuck = true;
         for (int action = 0; action < actionTable.size(); action++) {
-            Rejection rejection = actionTable.op(action).guard(machine);
+            Rejection rejection = actionTable.op(action).guard(loaded.machine());
             if (rejection == null) {
                 Machine after = take(action, sink);
                 takeWithLaterFailures(action, sink);
-                descent.see(machine, action, after);
-                stuck = stuck && (after == machine || actionTable.onlyObserves(action) || after.equals(machine));
+                progressProof.see(loaded.machine(), action, after);
+                isStuck = isStuck && changesNothing(action, after);
             } else {
                 sink.count(CoverageCounters.rejection(actionTable.kind(action), rejection));
             }
         }
-        if (!descent.isFound()) {
+        if (!progressProof.isFound()) {
             checkProgress(sink);
         }
-        if (stuck) {
+        if (isStuck) {
             sink.count(CoverageCounters.STUCK);
         }
     }
 
-    /** Takes the {@link #currentStep}, and returns the state after it. */
+    private boolean changesNothing(int action, Machine after) {
+        return after == loaded.machine() || actionTable.onlyObserves(action) || after.equals(loaded.machine());
+    }
+
+    /** Takes the action's operation or its current variant, and returns the state after it. */
     private Machine take(int action, Sink sink) {
-        Op op = currentStep(action);
-        TakenStep step = new TakenStep(machine, op, op.step(machine));
+        Op op = loaded.currentOp(action);
+        TakenStep step = new TakenStep(loaded.machine(), op, op.step(loaded.machine()));
         List<String> broken = coverage.judgeStep(step, sink);
         if (broken.isEmpty()) {
             emitSpecification(action, step.after(), sink);
@@ -85,15 +88,15 @@ final class SpecExpander extends MachineExpander {
      * allocation as the first to fail. Linux gives up at the first failure, so the allocations after it do not matter.
      */
     private void takeWithLaterFailures(int action, Sink sink) {
-        SavesTags save = failingSave(action);
+        SavesTags save = actionTable.tagSaveWithInjectedFailure(action);
         for (int nth = 2; save != null; nth++) {
             Op op = save.withTagalloc(Op.Alloc.failsFrom(nth));
-            if (!op.step(machine).result().equals(new Result.Failed(Errno.ENOMEM))) {
+            if (!op.step(loaded.machine()).result().equals(new Result.Failed(Errno.ENOMEM))) {
                 break;
             }
-            variant = op;
+            loaded.beginVariant(op);
             take(action, sink);
         }
-        variant = null;
+        loaded.endVariant();
     }
 }

@@ -28,12 +28,12 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
 
     @Override
     public final void initial(Sink sink) {
-        emitSpecification(0, Machine.boot(question.preset().bounds()), sink);
+        emitSpecification(ACTION_OF_INITIAL_STATE, Machine.boot(question.preset().bounds()), sink);
     }
 
     @Override
     public @Nullable String violation() {
-        return TieModel.violationOf(coreOf(machine));
+        return TieModel.violationOf(coreOf(loaded.machine()));
     }
 
     /** A tie does not check progress. */
@@ -44,7 +44,7 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
 
     @Override
     public final void expand(Sink sink) {
-        S before = coreOf(machine);
+        S before = coreOf(loaded.machine());
         for (int action = 0; action < actionTable.size(); action++) {
             TakenStep step;
             try {
@@ -56,7 +56,7 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
             if (step == null) {
                 continue;
             }
-            S after = step.after() == machine ? before : coreOf(step.after());
+            S after = step.after() == loaded.machine() ? before : coreOf(step.after());
             if (isExplained(action, step, before, after, sink)) {
                 emitSpecification(action, step.after(), sink);
             } else {
@@ -67,6 +67,7 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
 
     /** Takes an operation in the loaded state; returns null if the specification rejects it. */
     private @Nullable TakenStep take(Op op) {
-        return op.guard(machine) == null ? new TakenStep(machine, op, op.step(machine)) : null;
+        Machine state = loaded.machine();
+        return op.guard(state) == null ? new TakenStep(state, op, op.step(state)) : null;
     }
 }

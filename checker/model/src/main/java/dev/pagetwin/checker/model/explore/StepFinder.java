@@ -35,7 +35,7 @@ final class StepFinder implements Sink {
             StepFinder finder = new StepFinder(expander, step);
             expander.load(state, 0, state.length);
             expander.expand(finder);
-            ops.add(Objects.requireNonNullElse(finder.found, expander.currentStep(step.action())));
+            ops.add(Objects.requireNonNullElse(finder.found, expander.loaded.currentOp(step.action())));
             state = step.state();
         }
         return ops;
@@ -46,7 +46,7 @@ final class StepFinder implements Sink {
         if (found == null
                 && action == wanted.action()
                 && Arrays.equals(words, from, from + length, wanted.state(), 0, wanted.state().length)) {
-            found = expander.currentStep(action);
+            found = expander.loaded.currentOp(action);
         }
     }
 

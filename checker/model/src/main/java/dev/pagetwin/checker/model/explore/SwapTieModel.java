@@ -76,8 +76,8 @@ public final class SwapTieModel extends TieModel {
 
         @Override
         public @Nullable String violation() {
-            TaggedSwap core = coreOf(machine);
-            return SwapStates.agreeOnSlots(machine, core) ? violationOf(core) : LEAVES_THE_CORE;
+            TaggedSwap core = coreOf(loaded.machine());
+            return SwapStates.agreeOnSlots(loaded.machine(), core) ? violationOf(core) : LEAVES_THE_CORE;
         }
 
         @Override
@@ -86,10 +86,10 @@ public final class SwapTieModel extends TieModel {
                 return before.equals(after);
             }
             int sequence = explainers.get(action).explain(step, before, after);
-            if (sequence >= 0) {
+            if (sequence != SwapExplainer.UNEXPLAINED) {
                 sink.count(firstCounters.get(action) + sequence);
             }
-            return sequence >= 0;
+            return sequence != SwapExplainer.UNEXPLAINED;
         }
     }
 }

@@ -3,6 +3,9 @@ package dev.pagetwin.checker.model.explore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.model.explore.encoding.AnnotatedBits;
+import dev.pagetwin.checker.model.explore.encoding.MachineDecoder;
+import dev.pagetwin.checker.model.explore.encoding.MachineEncoder;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.explore;
 
+import dev.pagetwin.checker.model.explore.encoding.FolioPermutations;
+import dev.pagetwin.checker.model.explore.encoding.Permutations;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.IdMap;

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.explore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.explore.encoding.MachineDecoder;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.checker.model.twin.state.HiddenState;

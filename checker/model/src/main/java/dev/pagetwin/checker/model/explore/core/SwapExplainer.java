@@ -26,6 +26,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * core's view of the state before the operation, and must reach the core's view of the state after it. Thread-safe.
  */
 public final class SwapExplainer {
+    /** The result of {@link #explain} if no sequence of core steps fits. */
+    public static final int UNEXPLAINED = -1;
+
     /** The sequences of core steps that the operation may take, as lists of step names. */
     private final List<List<String>> sequences;
 
@@ -53,7 +56,7 @@ public final class SwapExplainer {
         this.mm = arguments.get("mm") instanceof MmId id ? id : null;
         this.hasAddress = arguments.containsKey("va");
         this.steps = candidates.stream()
-                .filter(step -> fits(step, arguments))
+                .filter(step -> agreesWithOperation(step, arguments))
                 .collect(Collectors.groupingBy(CoreStep::name));
     }
 
@@ -64,22 +67,22 @@ public final class SwapExplainer {
     }
 
     /** Where the operation names a process, an address, a page, a slot or a tag, its core steps must name the same. */
-    private static boolean fits(CoreStep step, Map<String, Object> ofOperation) {
-        Map<String, Object> ofStep = new HashMap<>();
+    private static boolean agreesWithOperation(CoreStep step, Map<String, Object> operationArguments) {
+        Map<String, Object> stepArguments = new HashMap<>();
         for (Object value : step.arguments()) {
             if (value instanceof Address address) {
-                ofStep.put("mm", address.mm());
-                ofStep.put("va", address.va());
+                stepArguments.put("mm", address.mm());
+                stepArguments.put("va", address.va());
             } else if (value instanceof Pfn) {
-                ofStep.put("page", value);
+                stepArguments.put("page", value);
             } else if (value instanceof SlotId) {
-                ofStep.put("slot", value);
+                stepArguments.put("slot", value);
             } else if (value instanceof Integer) {
-                ofStep.put("tag", value);
+                stepArguments.put("tag", value);
             }
         }
-        for (Map.Entry<String, Object> argument : ofStep.entrySet()) {
-            Object required = ofOperation.get(argument.getKey());
+        for (Map.Entry<String, Object> argument : stepArguments.entrySet()) {
+            Object required = operationArguments.get(argument.getKey());
             if (required != null && !argument.getValue().equals(required)) {
                 return false;
             }
@@ -89,7 +92,7 @@ public final class SwapExplainer {
 
     /**
      * Finds the sequence of core steps that explains a successful step. Returns its index among the operation's
-     * {@link SwapTable#sequencesOf}, or -1 if there is none.
+     * {@link SwapTable#sequencesOf}, or {@link #UNEXPLAINED}.
      *
      * @param before the core's view of the state before the step
      * @param after its view of the state after the step
@@ -100,7 +103,7 @@ public final class SwapExplainer {
                 mm != null && step.after().alive(mm) && step.after().mm(mm).call() == null;
         // A call that has just ended must have reached every PTE in its range.
         if (mm != null && callHasEnded && !CallRanges.isComplete(call, mm, step.after(), after)) {
-            return -1;
+            return UNEXPLAINED;
         }
         for (int i = 0; i < sequences.size(); i++) {
             // An operation that names its address is not limited to the range of the call.
@@ -109,7 +112,7 @@ public final class SwapExplainer {
                 return i;
             }
         }
-        return -1;
+        return UNEXPLAINED;
     }
 
     /** Whether the named steps, with some choice of arguments within the range of the call, lead to the goal. */

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.explore;
+package dev.pagetwin.checker.model.explore.encoding;
 
 import java.util.Arrays;
 
@@ -9,7 +9,7 @@ import java.util.Arrays;
  * <p>{@link MachineEncoder} writes the state in <em>sections</em>, such as one for each process. This class records the
  * bit offset at which each section starts, and the offset, kind and value of each id.
  */
-final class AnnotatedBits extends Bits {
+public final class AnnotatedBits extends Bits {
     private static final int INITIAL_CAPACITY = 16;
 
     // The recorded ids in parallel arrays, in the order in which they were written.
@@ -28,7 +28,7 @@ final class AnnotatedBits extends Bits {
     private int sectionCount;
 
     @Override
-    void clear() {
+    public void clear() {
         super.clear();
         idCount = 0;
         sectionCount = 0;
@@ -57,6 +57,11 @@ final class AnnotatedBits extends Bits {
         sectionFirstIds[sectionCount++] = idCount;
     }
 
+    /** The index just after a section's last recorded id. */
+    int endIdIndex(int section) {
+        return first(section + 1);
+    }
+
     /** The index of a section's first recorded id; past the last section, the total number of ids. */
     int first(int section) {
         return section == sectionCount ? idCount : sectionFirstIds[section];
@@ -74,7 +79,7 @@ final class AnnotatedBits extends Bits {
     /** Appends a section to {@code out}, renumbering its ids with {@code newIds[kind][id]}. */
     void copy(int section, int[][] newIds, Bits out) {
         int from = sectionOffsets[section];
-        for (int i = first(section); i < first(section + 1); i++) {
+        for (int i = first(section); i < endIdIndex(section); i++) {
             int newId = newIds[idKinds[i]][ids[i]];
             if (newId != ids[i]) {
                 // Copy the bits up to this id, then write the new id in its place.

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.explore;
+package dev.pagetwin.checker.model.explore.encoding;
 
 import java.util.Arrays;
 
@@ -6,9 +6,9 @@ import java.util.Arrays;
  * A growable string of bits, which holds an encoded state. Values are appended at its end, or read in turn from its
  * start. Bit i of the string is bit {@code i % 64} of word {@code i / 64}.
  */
-class Bits {
+public class Bits {
     /** The bits of a word. */
-    static final int WORD = 64;
+    public static final int WORD = 64;
 
     /** A shift by this turns a bit offset into a word index. */
     private static final int WORD_SHIFT = 6;
@@ -34,14 +34,14 @@ class Bits {
     }
 
     /** Resets the string for writing. */
-    void clear() {
+    public void clear() {
         tail = 0;
         length = 0;
         readPosition = 0;
     }
 
     /** Appends a value of {@code width} bits, at most 64. Its higher bits must be 0. */
-    final void put(long value, int width) {
+    public final void put(long value, int width) {
         int start = length;
         // Java takes a shift distance modulo 64, so this shifts by the offset within the word.
         tail |= value << start;
@@ -122,16 +122,16 @@ class Bits {
     }
 
     /** The length in words. Padding bits are 0. */
-    int words() {
+    public int words() {
         return (length + WORD - 1) >> WORD_SHIFT;
     }
 
     /** The backing array. The first {@link #words()} elements are valid. */
-    long[] array() {
+    public long[] array() {
         return words;
     }
 
-    /** Whether this string sorts before the other, comparing words lexicographically. */
+    /** Whether this string sorts before the other, if words are compared lexicographically. */
     boolean before(Bits other) {
         int common = Math.min(words(), other.words());
         int firstDifference = Arrays.mismatch(words, 0, common, other.words, 0, common);

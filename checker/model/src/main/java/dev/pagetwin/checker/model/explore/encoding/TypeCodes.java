@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.explore;
+package dev.pagetwin.checker.model.explore.encoding;
 
 /** The numbers by which {@link MachineEncoder} tells {@link MachineDecoder} the type of the value that follows. */
 final class TypeCodes {

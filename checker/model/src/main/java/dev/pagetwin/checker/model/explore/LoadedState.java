@@ -1,0 +1,91 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.checker.model.explore.encoding.MachineDecoder;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Op;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The state of the specification that a {@link MachineExpander} is expanding, with its depth. This class also knows
+ * which operation is being taken from that state.
+ *
+ * <p>The engine knows an operation only by its number in the {@link ActionTable}, its <em>action</em>. One action may
+ * be taken several times in a state: undisturbed, with a racing access of another CPU, or with another allocation
+ * failing. Such a changed form of an action's operation is called a <em>variant</em>.
+ */
+final class LoadedState {
+    /** The initial state is emitted like a successor of a state at this depth. */
+    private static final int DEPTH_BEFORE_INITIAL_STATE = -1;
+
+    private final ActionTable actionTable;
+    private final MachineDecoder decoder;
+
+    /** The number of words at the start of an encoded state that hold its depth: 1 with a depth limit, else 0. */
+    private final int depthWords;
+
+    private Machine machine;
+    private int depth;
+
+    /** Null while the action's operation is taken unchanged. */
+    private @Nullable Op variant;
+
+    LoadedState(Question question, ActionTable actionTable) {
+        Bounds bounds = question.preset().bounds();
+        this.actionTable = actionTable;
+        this.decoder = new MachineDecoder(bounds);
+        this.depthWords = question.depth() == Question.ANY ? 0 : 1;
+        this.machine = Machine.boot(bounds);
+    }
+
+    /** Decodes the depth and the specification's state, and returns the number of words that they take. */
+    int decode(long[] words, int from, int length) {
+        depth = depthWords == 0 ? 0 : (int) words[from];
+        machine = decoder.get(words, from + depthWords, length - depthWords);
+        return depthWords + decoder.wordsRead();
+    }
+
+    void setMachine(Machine state) {
+        machine = state;
+    }
+
+    Machine machine() {
+        return machine;
+    }
+
+    int depthWords() {
+        return depthWords;
+    }
+
+    /** The number of steps from the initial state; always 0 if the search has no depth limit. */
+    int depth() {
+        return depth;
+    }
+
+    int successorDepth() {
+        return depth + 1;
+    }
+
+    /** Makes the next successor the initial state, at depth 0. */
+    void moveBeforeInitialState() {
+        depth = DEPTH_BEFORE_INITIAL_STATE;
+    }
+
+    void beginVariant(Op changedOp) {
+        variant = changedOp;
+    }
+
+    void endVariant() {
+        variant = null;
+    }
+
+    boolean isTakingVariant() {
+        return variant != null;
+    }
+
+    /** The operation that is being taken for an action: the current variant, or else the action's own. */
+    Op currentOp(int action) {
+        Op changedOp = variant;
+        return changedOp == null ? actionTable.op(action) : changedOp;
+    }
+}

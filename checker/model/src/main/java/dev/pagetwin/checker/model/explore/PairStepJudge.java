@@ -1,0 +1,224 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.checker.model.explore.engine.Sink;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.JudgedStep;
+import dev.pagetwin.checker.model.twin.Oracle;
+import dev.pagetwin.checker.model.twin.QuickChecks;
+import dev.pagetwin.checker.model.twin.StepChecker;
+import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.invariant.TakenStep;
+import dev.pagetwin.spec.op.Op;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Judges a step that the implementation has just taken in an exhaustive search, and emits its successor or reports its
+ * failure. {@link PairExpander} and {@link RacedSteps} call it. There are two tiers:
+ *
+ * <ol>
+ *   <li>{@link #emitIfQuickChecksPass} accepts nearly all steps cheaply.
+ *   <li>{@link #judgeInFull} gives any other step to the {@link StepChecker}, which either describes the failure or
+ *       accepts the step as a <em>refinement</em>: the design has made a different choice than the specification, but
+ *       a safe one. Only some modes of comparison allow refinement.
+ * </ol>
+ */
+final class PairStepJudge {
+    private final Question question;
+    private final Design design;
+    private final boolean allowsRefinement;
+    private final ActionTable actionTable;
+    private final LoadedState loaded;
+    private final LoadedKernel kernel;
+    private final CoverageCounters coverage;
+    private final Descent progressProof;
+    private final PairEmitter emitter;
+    private final QuickChecks quick;
+    private final StepChecker checker;
+
+    /** Evaluates the properties for {@link #checker}, and remembers which monitors applied to the last step. */
+    private final Oracle oracleOfChecker = new Oracle();
+
+    /** Whether a step from the loaded state has changed it, or was not accepted by the quick checks. */
+    private boolean hasSeenChange;
+
+    /**
+     * The state after the current step, if the quick checks have refused that state; otherwise null. The checks are
+     * later repeated on it. If they then accept it, the design is not deterministic.
+     */
+    private @Nullable Machine stateRefusedByQuickChecks;
+
+    /** @param search the parts of the search that this judge shares with its expander */
+    PairStepJudge(PairSearchParts search, Design design, PairEmitter emitter) {
+        this.question = search.question();
+        this.design = design;
+        this.allowsRefinement = question.compare().refines();
+        this.actionTable = search.actionTable();
+        this.loaded = search.loaded();
+        this.kernel = search.kernel();
+        this.coverage = search.coverage();
+        this.progressProof = search.progressProof();
+        this.emitter = emitter;
+        this.quick = search.quick();
+        // The checker never gets Compare.PROGRESS, because the expander checks progress itself, once for each state.
+        Compare compare = allowsRefinement ? Compare.REFINEMENT : Compare.STATE;
+        this.checker = new StepChecker(search.impl(), compare, oracleOfChecker);
+    }
+
+    void setHasSeenChange(boolean value) {
+        hasSeenChange = value;
+    }
+
+    boolean hasSeenChange() {
+        return hasSeenChange;
+    }
+
+    /** Emits the initial state without comparing its halves: its first step reports any mismatch. */
+    void emitInitialState(Machine spec, Snapshot snapshot, Sink sink) {
+        emitter.encode(spec, snapshot);
+        emitter.emitAndCache(MachineExpander.ACTION_OF_INITIAL_STATE, emitter.lookUpInCache(), sink);
+    }
+
+    /**
+     * Emits the state after a step that the implementation has just taken. Returns false if the specification and the
+     * implementation differ, or the step breaks an invariant.
+     *
+     * @param allowed the outcome of the step in the specification
+     */
+    boolean emitIfQuickChecksPass(int action, Outcome allowed, Sink sink) {
+        if (!question.trustsSpecification() && breaksInvariant(action, allowed, sink)) {
+            return false;
+        }
+        Machine spec = allowed.machine();
+        // Where the specification leaves a choice, follow the design. The result is spec itself if the design has
+        // chosen alike, a changed copy if it has chosen differently, and null if the design throws.
+        Machine next = quick.adopted(spec);
+        if (next == null) {
+            return false;
+        }
+        boolean designChoseDifferently = next != spec;
+        if (designChoseDifferently) {
+            restartSearchIfInvariantsAreSkipped();
+        }
+        Snapshot after = kernel.currentSnapshot();
+        if (designChoseDifferently && !quick.isConsistent(spec)) {
+            return false;
+        }
+        boolean isKernelUnchanged = kernel.isLoadedSnapshot(after);
+        kernel.setMayHaveChanged(!isKernelUnchanged);
+        boolean isUnchanged = isKernelUnchanged && (next == loaded.machine() || next.equals(loaded.machine()));
+        // Snapshots omit some of the kernel's counters, so those need a check of their own.
+        if (isUnchanged && quick.hasCorrectCounters()) {
+            // The action leads back to the loaded state, so there is no successor to emit.
+            sink.stays(action);
+            return true;
+        }
+        hasSeenChange = hasSeenChange || !actionTable.onlyObserves(action);
+        return emitIfStatesAgree(action, next, after, sink);
+    }
+
+    private boolean breaksInvariant(int action, Outcome allowed, Sink sink) {
+        TakenStep step = new TakenStep(loaded.machine(), loaded.currentOp(action), allowed);
+        return !coverage.judgeStep(step, sink).isEmpty();
+    }
+
+    /**
+     * Emits a successor if the implementation is in the specification's state, and returns whether it is. If the two
+     * were compared before, only the kernel's counters are checked, because snapshots omit them.
+     */
+    private boolean emitIfStatesAgree(int action, Machine spec, Snapshot snapshot, Sink sink) {
+        emitter.encode(spec, snapshot);
+        boolean wasComparedBefore = emitter.lookUpInCache();
+        boolean statesAgree = wasComparedBefore ? quick.hasCorrectCounters() : implementationMatches(spec);
+        if (!statesAgree) {
+            stateRefusedByQuickChecks = wasComparedBefore ? null : spec;
+            return false;
+        }
+        emitter.emitAndCache(action, wasComparedBefore, sink);
+        return true;
+    }
+
+    /** Whether the quick checks find the implementation in this state of the specification. */
+    private boolean implementationMatches(Machine after) {
+        if (!allowsRefinement) {
+            // This is the strict comparison, with the implementation's checks of its own consistency.
+            return quick.isConsistent(after);
+        }
+        return question.trustsSpecification() ? quick.isExactlyIn(after) : quick.isExactlyInValidState(after);
+    }
+
+    /** A race may have several allowed outcomes. This is called after one has not matched, before the next is tried. */
+    void forgetRefusedState() {
+        stateRefusedByQuickChecks = null;
+    }
+
+    /**
+     * Judges a step that the quick checks did not accept, with the full checker. If refinement allows the step, emits
+     * its successor and returns true. Otherwise returns false, and reports the failure unless the search asks only for
+     * other failures.
+     */
+    boolean judgeInFull(int action, Sink sink) {
+        restartSearchIfInvariantsAreSkipped();
+        Machine refusedState = stateRefusedByQuickChecks;
+        stateRefusedByQuickChecks = null;
+        Op op = loaded.currentOp(action);
+        Divergence divergence;
+        if (allowsRefinement) {
+            // Judge the step from its record, without running it again.
+            JudgedStep refined = quick.judgeLastStep(checker, op, loaded.machine(), loaded.successorDepth());
+            divergence = refined.divergence();
+            if (divergence == null) {
+                acceptRefined(action, refined, refusedState, sink);
+                return true;
+            }
+        } else {
+            kernel.restore();
+            divergence = checker.step(op, loaded.machine(), loaded.successorDepth()).divergence();
+        }
+        // The quick checks have refused the step. If it now passes, the design is not deterministic.
+        if (divergence == null) {
+            throw design.notRepeated();
+        }
+        if (question.wanted().test(divergence)) {
+            sink.broken(action, divergence.failure().verdict());
+        } else {
+            sink.count(CoverageCounters.UNWANTED);
+        }
+        kernel.restore();
+        return false;
+    }
+
+    /** Counts and emits a step that only refinement accepts, and returns the kernel to the loaded state. */
+    private void acceptRefined(int action, JudgedStep refined, @Nullable Machine refusedState, Sink sink) {
+        CoverageCounters.countMonitors(oracleOfChecker.monitorsMet(), sink);
+        if (!loaded.isTakingVariant()) {
+            progressProof.see(loaded.machine(), action, refined.outcome().machine());
+        }
+        if (refined.differs()) {
+            sink.count(CoverageCounters.DIFFERING);
+        }
+        Snapshot snapshot = kernel.currentSnapshot();
+        emitter.encode(refined.outcome().machine(), snapshot);
+        // The cache holds only states that the quick checks have accepted.
+        emitter.emitWithoutCaching(action, sink);
+        if (refusedState != null && implementationMatches(refusedState)) {
+            // The quick checks now accept what they refused: the design has given two answers in one state.
+            throw design.notRepeated();
+        }
+        kernel.restore();
+    }
+
+    /**
+     * A search may skip the invariants, because the specification's own states are known to satisfy them. That is no
+     * longer valid once the design reaches a state that the specification alone would not. The exception then makes
+     * {@link Exploration} start again with the invariants on.
+     */
+    private void restartSearchIfInvariantsAreSkipped() {
+        if (question.trustsSpecification()) {
+            throw new Exploration.DesignDiffers();
+        }
+    }
+}

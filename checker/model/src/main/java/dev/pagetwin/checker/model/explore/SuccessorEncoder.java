@@ -1,0 +1,64 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.checker.model.explore.encoding.AnnotatedBits;
+import dev.pagetwin.checker.model.explore.encoding.Bits;
+import dev.pagetwin.checker.model.explore.encoding.Canonicalizer;
+import dev.pagetwin.checker.model.explore.encoding.MachineEncoder;
+import dev.pagetwin.checker.model.explore.engine.Fingerprint;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Encodes and hashes the specification's part of a successor of the {@link LoadedState}. Each method returns a buffer
+ * that its next call overwrites. There are two hashes of a state:
+ *
+ * <ul>
+ *   <li>Its <em>fingerprint</em> is the hash of its encoding as it is.
+ *   <li>Its <em>key</em> is the hash of its canonical encoding, which all states share that differ only in the
+ *       numbering of ids. The engine visits one state for each key. Without symmetry reduction, the key is the
+ *       fingerprint.
+ * </ul>
+ */
+final class SuccessorEncoder {
+    private final LoadedState loaded;
+    private final AnnotatedBits bits = new AnnotatedBits();
+    private final MachineEncoder encoder;
+    private final @Nullable Canonicalizer canonicalizer;
+    private final Fingerprint fingerprint = new Fingerprint();
+    private final Fingerprint key = new Fingerprint();
+
+    SuccessorEncoder(Question question, LoadedState loaded) {
+        Bounds bounds = question.preset().bounds();
+        this.loaded = loaded;
+        this.encoder = new MachineEncoder(bounds, bits);
+        this.canonicalizer = question.symmetry() ? new Canonicalizer(bounds, bits) : null;
+    }
+
+    /** Encodes a successor, after one word for its depth if the search has a depth limit. */
+    Bits encode(Machine successor) {
+        bits.clear();
+        if (loaded.depthWords() == 1) {
+            bits.put(loaded.successorDepth(), Bits.WORD);
+        }
+        encoder.put(successor);
+        return bits;
+    }
+
+    /** Hashes the first {@code length} words, without the depth. */
+    Fingerprint fingerprintOf(long[] words, int length) {
+        fingerprint.of(words, loaded.depthWords(), length - loaded.depthWords());
+        return fingerprint;
+    }
+
+    /** Gives the canonical encoding of the successor that was encoded last; null if symmetry reduction is off. */
+    @Nullable
+    Canonicalizer canonicalizer() {
+        return canonicalizer;
+    }
+
+    Fingerprint keyOf(Bits canonicalEncoding) {
+        key.of(canonicalEncoding.array(), 0, canonicalEncoding.words());
+        return key;
+    }
+}

@@ -1,0 +1,75 @@
+package dev.pagetwin.checker.model.explore.encoding;
+
+import dev.pagetwin.spec.state.Call;
+
+/**
+ * Encodes the system call or page fault that a process has begun and not finished, for {@link MachineEncoder}. The
+ * encoding is the call's type, one of the {@link TypeCodes}, followed by its fields. {@link CallDecoder} reads it back.
+ */
+final class CallEncoder {
+    private CallEncoder() {}
+
+    static void put(Call call, FieldWriter out) {
+        if (call instanceof Call.SwappingIn fault) {
+            out.putNibble(TypeCodes.CALL_SWAPPING_IN);
+            out.putVa(fault.va());
+            out.putSlot(fault.slot());
+            out.putOptionalPfn(fault.page());
+            out.putFlag(fault.bypass());
+        } else if (call instanceof Call.Reserving fault) {
+            // This is a fault that reserves tag storage for a folio.
+            out.putNibble(TypeCodes.CALL_RESERVING);
+            out.putVa(fault.va());
+            out.putPfn(fault.page());
+            out.putPfn(fault.next());
+            out.putNibble(fault.tries());
+            out.putFlag(fault.allocating());
+        } else if (call instanceof Call.Protecting mprotect) {
+            out.putNibble(TypeCodes.CALL_PROTECTING);
+            out.putVa(mprotect.next());
+            out.putVa(mprotect.last());
+            out.putFlags(mprotect.clearing(), mprotect.sawUntagged());
+        } else if (call instanceof Call.Moving mremap) {
+            out.putNibble(TypeCodes.CALL_MOVING);
+            out.putVa(mremap.from());
+            out.putNumber(mremap.len());
+            out.putVa(mremap.to());
+            out.putNumber(mremap.size());
+            out.putOptionalVa(mremap.next());
+            out.putFlag(mremap.back());
+        } else if (call instanceof Call.Forking fork) {
+            out.putNibble(TypeCodes.CALL_FORKING);
+            out.putMmId(fork.child());
+            out.putVa(fork.next());
+        } else if (call instanceof Call.Zapping zap) {
+            out.putNibble(TypeCodes.CALL_ZAPPING);
+            out.putVa(zap.first());
+            out.putVa(zap.last());
+            out.putNibble(zap.reason().ordinal());
+        } else if (call instanceof Call.Collapsing collapse) {
+            out.putNibble(TypeCodes.CALL_COLLAPSING);
+            out.putVa(collapse.va());
+            out.putNibble(collapse.order());
+            out.putPfn(collapse.to());
+            out.putFlag(collapse.copied());
+        } else if (call instanceof Call.Copying fault) {
+            out.putNibble(TypeCodes.CALL_COPYING);
+            out.putVa(fault.va());
+            out.putPfn(fault.from());
+            out.putPfn(fault.to());
+            out.putFlag(fault.unshare());
+        } else if (call instanceof Call.Poking poke) {
+            // This is a ptrace call that has written a tag, and has yet to mark the page dirty.
+            out.putNibble(TypeCodes.CALL_POKING);
+            out.putPfn(poke.page());
+        } else if (call instanceof Call.Installing fault) {
+            // This is a swap fault that has freed the slot, and has yet to set the PTE.
+            out.putNibble(TypeCodes.CALL_INSTALLING);
+            out.putVa(fault.va());
+            out.putSlot(fault.slot());
+            out.putPfn(fault.page());
+        } else {
+            throw new IllegalStateException("no encoding for " + call);
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package dev.pagetwin.checker.model.explore.encoding;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.Collections;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.EnsuresNonNullIf;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Appends the single fields of a state, such as a PFN or a flag, to a bit string. {@link MachineEncoder} uses it, and
+ * {@link FieldReader} reads the fields back. The places of process ids, PFNs and swap slots are recorded, so that
+ * {@link Canonicalizer} can renumber them.
+ */
+final class FieldWriter {
+    /** The width of an enum constant, a tag, a data value, a folio order and one of the {@link TypeCodes}. */
+    static final int NIBBLE_BITS = 4;
+
+    private final int idBits;
+    private final AnnotatedBits out;
+
+    FieldWriter(Bounds bounds, AnnotatedBits out) {
+        this.idBits = idBits(bounds);
+        this.out = out;
+    }
+
+    /** The width of an id, and of a length in pages. */
+    static int idBits(Bounds bounds) {
+        // A length can be as large as vas() itself, so it needs one more value than an address.
+        int lengths = bounds.vas() + 1;
+        int mostValues =
+                Collections.max(List.of(bounds.mms(), lengths, bounds.pages(), bounds.slots(), bounds.offsets()));
+        return Bits.width(mostValues);
+    }
+
+    void beginSection() {
+        out.beginSection();
+    }
+
+    void putMmId(MmId mm) {
+        out.putId(IdKinds.MM, mm.index(), idBits);
+    }
+
+    void putOptionalPfn(@Nullable Pfn pfn) {
+        if (putPresence(pfn)) {
+            putPfn(pfn);
+        }
+    }
+
+    void putOptionalVa(@Nullable Va va) {
+        if (putPresence(va)) {
+            putVa(va);
+        }
+    }
+
+    void putPfn(Pfn pfn) {
+        out.putId(IdKinds.PAGE, pfn.index(), idBits);
+    }
+
+    void putSlot(SlotId slot) {
+        out.putId(IdKinds.SLOT, slot.index(), idBits);
+    }
+
+    void putVa(Va va) {
+        putNumber(va.index());
+    }
+
+    /** Appends an address, a file offset or a length. These are never renumbered, so they do not count as ids. */
+    void putNumber(int value) {
+        out.putChecked(value, idBits);
+    }
+
+    void putNibble(int value) {
+        out.putChecked(value, NIBBLE_BITS);
+    }
+
+    /** Appends a flag that says whether the value is non-null, and returns that flag. */
+    @EnsuresNonNullIf(expression = "#1", result = true)
+    boolean putPresence(@Nullable Object value) {
+        putFlag(value != null);
+        return value != null;
+    }
+
+    void putFlag(boolean value) {
+        out.put(value ? 1 : 0, 1);
+    }
+
+    /** Appends two flags with one write, the first in the lower bit. */
+    void putFlags(boolean first, boolean second) {
+        out.put((first ? 1 : 0) | (second ? 2 : 0), 2);
+    }
+
+    void putFlags(boolean first, boolean second, boolean third) {
+        out.put((first ? 1 : 0) | (second ? 2 : 0) | (third ? 4 : 0), 3);
+    }
+}

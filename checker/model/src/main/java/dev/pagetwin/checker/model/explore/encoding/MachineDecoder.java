@@ -1,0 +1,213 @@
+package dev.pagetwin.checker.model.explore.encoding;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.id.SwapDeviceState;
+import dev.pagetwin.spec.id.TagState;
+import dev.pagetwin.spec.state.AccessFlag;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Content;
+import dev.pagetwin.spec.state.Destination;
+import dev.pagetwin.spec.state.FileEntry;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.Leaf;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.PinnedPage;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SharedFile;
+import dev.pagetwin.spec.state.Slot;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.TagStore;
+import dev.pagetwin.spec.state.Tags;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Decodes a state of the specification from the bit string that {@link MachineEncoder} has written. Each method
+ * {@code readX} reads what the encoder's {@code putX} writes. Java evaluates arguments from left to right, so a
+ * constructor call reads its components in their order. An optional value is a flag of one bit, followed by the value
+ * if the flag is set. Not thread-safe.
+ */
+public final class MachineDecoder {
+    /** The state at boot. A decoded state is built by adding to its maps. */
+    private final Machine boot;
+
+    private final Bounds bounds;
+    private final Mm emptyMm;
+
+    private final FieldReader in;
+
+    /** Creates a decoder for states with these bounds. */
+    public MachineDecoder(Bounds bounds) {
+        this.boot = Machine.boot(bounds);
+        this.bounds = bounds;
+        this.emptyMm = Mm.empty(bounds.vaIds());
+        this.in = new FieldReader(bounds);
+    }
+
+    /** Decodes the state that begins at {@code words[from]}. The state need not use all {@code length} words. */
+    public Machine get(long[] words, int from, int length) {
+        in.load(words, from, length);
+        // The flag before each address space says whether its process exists.
+        IdMap<MmId, Mm> mms = IdMap.of(bounds.mmIds(), id -> in.readFlag() ? readAddressSpace() : null);
+        IdMap<Pfn, Folio> folios = boot.folios();
+        IdMap<Pfn, Page> pages = boot.pages();
+        for (int i = 0; i < bounds.pages(); i++) {
+            boolean isFirstFrameOfFolio = in.readFlag();
+            if (isFirstFrameOfFolio) {
+                folios = folios.with(Pfn.of(i), readFolio());
+            }
+            pages = pages.with(Pfn.of(i), readPage());
+        }
+        IdMap<SlotId, Slot> slots = boot.slots();
+        IdMap<SlotId, Tags> savedTags = boot.tagStore().saved();
+        for (int i = 0; i < bounds.slots(); i++) {
+            SlotState state = SlotState.values()[in.readNibble()];
+            slots = slots.with(SlotId.of(i), new Slot(state, /* data= */ in.readNibble()));
+            boolean hasSavedTags = in.readFlag();
+            if (hasSavedTags) {
+                savedTags = savedTags.with(SlotId.of(i), readTags());
+            }
+        }
+        SharedFile file = readFile();
+        IdMap<SwapDeviceId, SwapDeviceState> devices =
+                IdMap.of(bounds.deviceIds(), id -> SwapDeviceState.values()[in.readNibble()]);
+        return new Machine(bounds, mms, file, folios, pages, slots, new TagStore(savedTags), devices);
+    }
+
+    /** The length in words of the state that was decoded last. */
+    public int wordsRead() {
+        return in.wordsRead();
+    }
+
+    private Mm readAddressSpace() {
+        IdMap<Va, Vma> vmas = emptyMm.vmas();
+        IdMap<Va, Pte> ptes = emptyMm.ptes();
+        IdMap<Va, Content> expectedContents = emptyMm.ghost();
+        IdMap<Va, PinnedPage> pins = emptyMm.pins();
+        IdMap<Va, Leaf> pmdMappings = emptyMm.leaves();
+        for (int i = 0; i < bounds.vas(); i++) {
+            Va va = Va.of(i);
+            boolean hasVma = in.readFlag();
+            if (hasVma) {
+                vmas = vmas.with(va, readVma());
+            }
+            Pte pte = readPte();
+            if (pte != null) {
+                ptes = ptes.with(va, pte);
+            }
+            boolean hasExpectedContent = in.readFlag();
+            boolean hasPin = in.readFlag();
+            boolean hasPmdMapping = in.readFlag();
+            if (hasExpectedContent) {
+                expectedContents = expectedContents.with(va, readContent());
+            }
+            if (hasPin) {
+                pins = pins.with(va, readPin());
+            }
+            if (hasPmdMapping) {
+                pmdMappings = pmdMappings.with(va, new Leaf(/* order= */ in.readNibble()));
+            }
+        }
+        Call callInProgress = in.readFlag() ? CallDecoder.read(in) : null;
+        return new Mm(vmas, ptes, expectedContents, callInProgress, pins, pmdMappings);
+    }
+
+    private PinnedPage readPin() {
+        return new PinnedPage(in.readPfn(), /* write= */ in.readFlag(), /* placed= */ in.readFlag());
+    }
+
+    private Vma readVma() {
+        Prot prot = in.readProt();
+        boolean mte = in.readFlag();
+        Offset offset = in.readFlag() ? Offset.of(in.readNumber()) : null;
+        boolean locked = in.readFlag();
+        boolean dontCopy = in.readFlag();
+        boolean wipeOnFork = in.readFlag();
+        return new Vma(prot, mte, offset, locked, dontCopy, wipeOnFork);
+    }
+
+    /** Reads a PTE, which starts with the number of its type; null for an empty one. */
+    private @Nullable Pte readPte() {
+        return switch (in.readNibble()) {
+            case TypeCodes.PTE_NONE -> null;
+            case TypeCodes.PTE_PRESENT ->
+                new Pte.Present(
+                        in.readPfn(),
+                        in.readProt(),
+                        /* tagged= */ in.readFlag(),
+                        /* dirty= */ in.readFlag(),
+                        AccessFlag.values()[in.readNibble()],
+                        /* waits= */ in.readFlag());
+            case TypeCodes.PTE_SWAP -> new Pte.Swap(in.readSlot(), /* exclusive= */ in.readFlag());
+            case TypeCodes.PTE_MIGRATION ->
+                new Pte.Migration(
+                        in.readPfn(), Pte.Migration.Kind.values()[in.readNibble()], /* dirty= */ in.readFlag());
+            case TypeCodes.PTE_ZERO -> new Pte.Zero(/* readable= */ in.readFlag(), /* tagged= */ in.readFlag());
+            default -> throw new IllegalStateException("unknown type of PTE");
+        };
+    }
+
+    private Folio readFolio() {
+        int order = in.readNibble();
+        FolioLock lock = FolioLock.values()[in.readNibble()];
+        Destination migratesTo = in.readFlag() ? readMigrationDestination() : null;
+        boolean dirty = in.readFlag();
+        boolean writeback = in.readFlag();
+        SlotId slot = in.readFlag() ? in.readSlot() : null;
+        boolean lazyFree = in.readFlag();
+        boolean ksm = in.readFlag();
+        return new Folio(order, lock, migratesTo, dirty, writeback, slot, lazyFree, ksm);
+    }
+
+    private Destination readMigrationDestination() {
+        return new Destination(in.readPfn(), /* moved= */ in.readFlag(), /* empty= */ in.readFlag());
+    }
+
+    private Page readPage() {
+        return new Page(
+                /* data= */ in.readNibble(),
+                readTags(),
+                TagState.values()[in.readNibble()],
+                /* exclusive= */ in.readFlag(),
+                /* reserved= */ in.readFlag());
+    }
+
+    private Content readContent() {
+        return new Content(/* data= */ in.readNibble(), readTags(), /* discardable= */ in.readFlag());
+    }
+
+    private Tags readTags() {
+        byte[] tags = new byte[bounds.granules()];
+        for (int granule = 0; granule < tags.length; granule++) {
+            tags[granule] = (byte) in.readNibble();
+        }
+        return Tags.of(tags);
+    }
+
+    /** Reads the shmem file: for each offset, its page cache entry and then its expected content. */
+    private SharedFile readFile() {
+        SharedFile file = boot.file();
+        for (int i = 0; i < bounds.offsets(); i++) {
+            Offset offset = Offset.of(i);
+            file = switch (in.readNibble()) {
+                case TypeCodes.FILE_HOLE -> file;
+                case TypeCodes.FILE_RESIDENT -> file.with(offset, new FileEntry.Resident(in.readPfn()));
+                case TypeCodes.FILE_SWAPPED -> file.with(offset, new FileEntry.Swapped(in.readSlot()));
+                default -> throw new IllegalStateException("unknown type of page cache entry");
+            };
+            file = file.withGhost(offset, readContent());
+        }
+        return file;
+    }
+}

@@ -1,0 +1,202 @@
+package dev.pagetwin.checker.model.explore.encoding;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Content;
+import dev.pagetwin.spec.state.Destination;
+import dev.pagetwin.spec.state.FileEntry;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Leaf;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.PinnedPage;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.Tags;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Encodes states of the specification as bit strings, so that the exhaustive search can hash and store them.
+ * {@link MachineDecoder} reads them back. Two states are equal exactly if their encodings are.
+ * {@code MachineEncoderTest} fails if a component of the state is missing here. Not thread-safe.
+ *
+ * <p>The encoding is divided into <em>sections</em>, which {@link Canonicalizer} can reorder: one for each address
+ * space, frame and swap slot, and a last one for the shmem file and the swap devices. An optional value is written as
+ * one bit, followed by the value if there is one.
+ */
+public final class MachineEncoder {
+    private final Bounds bounds;
+    private final FieldWriter out;
+
+    /** Creates an encoder that appends to {@code buffer}. */
+    public MachineEncoder(Bounds bounds, AnnotatedBits buffer) {
+        this.bounds = bounds;
+        this.out = new FieldWriter(bounds, buffer);
+    }
+
+    /**
+     * Appends a state, section by section.
+     *
+     * @throws IllegalArgumentException if the state has other bounds
+     */
+    public void put(Machine m) {
+        // The comparison by identity is only a shortcut, since this runs for every state.
+        if (m.bounds() != bounds && !m.bounds().equals(bounds)) {
+            throw new IllegalArgumentException("found " + m.bounds() + ", expected " + bounds);
+        }
+        for (int i = 0; i < bounds.mms(); i++) {
+            out.beginSection();
+            putAddressSpace(m.mms().get(MmId.of(i)));
+        }
+        for (int i = 0; i < bounds.pages(); i++) {
+            out.beginSection();
+            // A folio is recorded at its first frame. For any other frame it is null.
+            putFolio(m.folios().get(Pfn.of(i)));
+            putPage(m.page(Pfn.of(i)));
+        }
+        for (int i = 0; i < bounds.slots(); i++) {
+            out.beginSection();
+            out.putNibble(m.slot(SlotId.of(i)).state().ordinal());
+            out.putNibble(m.slot(SlotId.of(i)).data());
+            Tags saved = m.tagStore().saved().get(SlotId.of(i));
+            if (out.putPresence(saved)) {
+                putTags(saved);
+            }
+        }
+        out.beginSection();
+        for (int i = 0; i < bounds.offsets(); i++) {
+            putFileEntry(m.file().entries().get(Offset.of(i)));
+            putContent(m.file().ghost().at(Offset.of(i)));
+        }
+        for (int i = 0; i < bounds.devices(); i++) {
+            out.putNibble(m.devices().at(SwapDeviceId.of(i)).ordinal());
+        }
+    }
+
+    private void putAddressSpace(@Nullable Mm mm) {
+        if (!out.putPresence(mm)) {
+            return;
+        }
+        for (int i = 0; i < bounds.vas(); i++) {
+            Va va = Va.of(i);
+            putVma(mm.vmas().get(va));
+            putPte(mm.ptes().get(va));
+            Content expectedContent = mm.ghost().get(va);
+            PinnedPage pin = mm.pins().get(va);
+            Leaf pmdMapping = mm.leaves().get(va);
+            out.putFlags(expectedContent != null, pin != null, pmdMapping != null);
+            if (expectedContent != null) {
+                putContent(expectedContent);
+            }
+            if (pin != null) {
+                out.putPfn(pin.page());
+                // A pin is placed if its address has been neither unmapped nor moved since the pin was taken.
+                out.putFlags(pin.write(), pin.placed());
+            }
+            if (pmdMapping != null) {
+                out.putNibble(pmdMapping.order());
+            }
+        }
+        Call call = mm.call();
+        if (out.putPresence(call)) {
+            CallEncoder.put(call, out);
+        }
+    }
+
+    private void putVma(@Nullable Vma vma) {
+        if (out.putPresence(vma)) {
+            out.putNibble(vma.prot().ordinal());
+            Offset offset = vma.offset();
+            out.putFlags(vma.mte(), offset != null);
+            if (offset != null) {
+                out.putNumber(offset.index());
+            }
+            out.putFlags(vma.locked(), vma.dontCopy(), vma.wipeOnFork());
+        }
+    }
+
+    private void putPte(@Nullable Pte pte) {
+        if (pte == null) {
+            out.putNibble(TypeCodes.PTE_NONE);
+        } else if (pte instanceof Pte.Present present) {
+            out.putNibble(TypeCodes.PTE_PRESENT);
+            out.putPfn(present.page());
+            out.putNibble(present.prot().ordinal());
+            out.putFlags(present.tagged(), present.dirty());
+            out.putNibble(present.age().ordinal());
+            // This says whether the PTE waits for tag storage.
+            out.putFlag(present.waits());
+        } else if (pte instanceof Pte.Swap swap) {
+            out.putNibble(TypeCodes.PTE_SWAP);
+            out.putSlot(swap.slot());
+            out.putFlag(swap.exclusive());
+        } else if (pte instanceof Pte.Migration migration) {
+            out.putNibble(TypeCodes.PTE_MIGRATION);
+            out.putPfn(migration.page());
+            out.putNibble(migration.kind().ordinal());
+            out.putFlag(migration.dirty());
+        } else if (pte instanceof Pte.Zero zero) {
+            out.putNibble(TypeCodes.PTE_ZERO);
+            out.putFlags(zero.readable(), zero.tagged());
+        } else {
+            throw new IllegalStateException("no encoding for " + pte);
+        }
+    }
+
+    private void putFolio(@Nullable Folio folio) {
+        if (!out.putPresence(folio)) {
+            return;
+        }
+        out.putNibble(folio.order());
+        out.putNibble(folio.lock().ordinal());
+        Destination migratesTo = folio.to();
+        if (out.putPresence(migratesTo)) {
+            out.putPfn(migratesTo.page());
+            out.putFlags(migratesTo.moved(), migratesTo.empty());
+        }
+        SlotId slot = folio.slot();
+        out.putFlags(folio.dirty(), folio.writeback(), slot != null);
+        if (slot != null) {
+            out.putSlot(slot);
+        }
+        out.putFlags(folio.lazyFree(), folio.ksm());
+    }
+
+    private void putPage(Page page) {
+        out.putNibble(page.data());
+        putTags(page.tags());
+        out.putNibble(page.tagState().ordinal());
+        out.putFlags(page.exclusive(), page.reserved());
+    }
+
+    private void putContent(Content content) {
+        out.putNibble(content.data());
+        putTags(content.tags());
+        out.putFlag(content.discardable());
+    }
+
+    private void putTags(Tags tags) {
+        for (int granule = 0; granule < tags.granules(); granule++) {
+            out.putNibble(tags.get(granule));
+        }
+    }
+
+    private void putFileEntry(@Nullable FileEntry entry) {
+        if (entry == null) {
+            out.putNibble(TypeCodes.FILE_HOLE);
+        } else if (entry instanceof FileEntry.Resident resident) {
+            out.putNibble(TypeCodes.FILE_RESIDENT);
+            out.putPfn(resident.page());
+        } else {
+            out.putNibble(TypeCodes.FILE_SWAPPED);
+            out.putSlot(((FileEntry.Swapped) entry).slot());
+        }
+    }
+}

@@ -1,0 +1,130 @@
+package dev.pagetwin.checker.model.explore.encoding;
+
+import dev.pagetwin.checker.model.twin.state.HiddenState;
+import dev.pagetwin.spec.Bounds;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The encoded state that {@link Canonicalizer} works on, with access to its sections: one for each address space, frame
+ * and swap slot, and one for the shmem file. This class hashes single sections, and copies all of them with new ids.
+ * The state is never decoded.
+ */
+final class StateSections {
+    /** The width of a tag or a data value in the encoding. */
+    private static final int VALUE_BITS = 4;
+
+    /** The width of {@link HiddenState#dirtyLines}, which records the dirty CPU cache lines of a tag storage frame. */
+    private static final int DIRTY_LINES_BITS = 2;
+
+    private final Bounds bounds;
+    private final AnnotatedBits state;
+
+    // MachineEncoder writes the sections in this order: address spaces, frames, slots, and the file.
+    private static final int FIRST_MM_SECTION = 0;
+    private final int firstFrameSection;
+    private final int firstSlotSection;
+    private final int fileSection;
+
+    /** A renumbering that maps every id to 0, so that a hash does not depend on ids. */
+    private final int[][] zeroIds;
+
+    /** The buffer into which a section is copied to be hashed. */
+    private final Bits scratch = new Bits();
+
+    /**
+     * Data that the implementation has and the specification lacks, such as the tags in free frames; null in a search
+     * of the specification alone.
+     */
+    private @Nullable HiddenState hiddenState;
+
+    StateSections(Bounds bounds, AnnotatedBits state) {
+        this.bounds = bounds;
+        this.state = state;
+        this.firstFrameSection = bounds.mms();
+        this.firstSlotSection = firstFrameSection + bounds.pages();
+        this.fileSection = firstSlotSection + bounds.slots();
+        this.zeroIds = new int[][] {new int[bounds.mms()], new int[bounds.pages()], new int[bounds.slots()]};
+    }
+
+    void setHiddenState(@Nullable HiddenState hidden) {
+        hiddenState = hidden;
+    }
+
+    int sectionOfMm(int mm) {
+        return FIRST_MM_SECTION + mm;
+    }
+
+    int sectionOfFrame(int frame) {
+        return firstFrameSection + frame;
+    }
+
+    int sectionOfFile() {
+        return fileSection;
+    }
+
+    long hashOfMmWithoutIds(int mm) {
+        copyToScratchWithoutIds(sectionOfMm(mm));
+        return scratch.hash();
+    }
+
+    long hashOfFrameWithoutIds(int frame) {
+        copyToScratchWithoutIds(sectionOfFrame(frame));
+        if (hiddenState != null) {
+            putHiddenStateOfFrame(hiddenState, frame, scratch);
+        }
+        return scratch.hash();
+    }
+
+    long hashOfSlotWithoutIds(int slot) {
+        copyToScratchWithoutIds(firstSlotSection + slot);
+        if (hiddenState != null) {
+            putHiddenStateOfSlot(hiddenState, slot, scratch);
+        }
+        return scratch.hash();
+    }
+
+    private void copyToScratchWithoutIds(int section) {
+        scratch.clear();
+        state.copy(section, zeroIds, scratch);
+    }
+
+    /** Appends the whole state to {@code out}, with the sections in their new order and with the new ids in them. */
+    void copyRenumbered(Renumbering renumbering, Bits out) {
+        copySections(IdKinds.MM, FIRST_MM_SECTION, renumbering, out);
+        copySections(IdKinds.PAGE, firstFrameSection, renumbering, out);
+        copySections(IdKinds.SLOT, firstSlotSection, renumbering, out);
+        state.copy(fileSection, renumbering.newIdsByKind(), out);
+        HiddenState hidden = hiddenState;
+        if (hidden == null) {
+            return;
+        }
+        for (int frame : renumbering.oldIds(IdKinds.PAGE)) {
+            putHiddenStateOfFrame(hidden, frame, out);
+        }
+        for (int slot : renumbering.oldIds(IdKinds.SLOT)) {
+            putHiddenStateOfSlot(hidden, slot, out);
+        }
+    }
+
+    private void copySections(int kind, int firstSection, Renumbering renumbering, Bits out) {
+        for (int oldId : renumbering.oldIds(kind)) {
+            state.copy(firstSection + oldId, renumbering.newIdsByKind(), out);
+        }
+    }
+
+    private void putHiddenStateOfFrame(HiddenState hidden, int frame, Bits out) {
+        for (int granule = 0; granule < bounds.granules(); granule++) {
+            out.put(hidden.tag(frame, granule), VALUE_BITS);
+        }
+        out.put(hidden.dirtyLines(frame), DIRTY_LINES_BITS);
+    }
+
+    private void putHiddenStateOfSlot(HiddenState hidden, int slot, Bits out) {
+        out.put(hidden.data(slot), VALUE_BITS);
+        boolean hasSavedTags = hidden.kept(slot);
+        out.put(hasSavedTags ? 1 : 0, 1);
+        for (int granule = 0; hasSavedTags && granule < bounds.granules(); granule++) {
+            out.put(hidden.savedTag(slot, granule), VALUE_BITS);
+        }
+    }
+}
