@@ -25,26 +25,26 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * use this class.
  */
 public final class CallInProgress {
-    private final KernelChoices choosing;
+    private final KernelChoices kernelChoices;
     private final List<Op> steps = new ArrayList<>();
-    private Plan rest;
+    private Plan remainingPlan;
 
-    public CallInProgress(Plan plan, KernelChoices choosing) {
-        this.rest = plan;
-        this.choosing = choosing;
+    public CallInProgress(Plan plan, KernelChoices kernelChoices) {
+        this.remainingPlan = plan;
+        this.kernelChoices = kernelChoices;
     }
 
     /**
      * A call on a machine that was not set up by a litmus test. Its faults take folios of the machine's largest size.
      */
-    public static CallInProgress on(Bounds bounds, Call call, KernelChoices choosing) {
+    public static CallInProgress on(Bounds bounds, Call call, KernelChoices kernelChoices) {
         FolioSizes sizes = new FolioSizes(bounds.order(), /* smaller= */ false, /* pmd= */ false);
-        return new CallInProgress(new CallPlans(sizes, /* shownGranules= */ List.of(0)).of(call), choosing);
+        return new CallInProgress(new CallPlans(sizes, /* shownGranules= */ List.of(0)).of(call), kernelChoices);
     }
 
     /** The ways to go on from a state. There is none if the call waits, or one of its steps is not possible. */
     public List<PlanMove> moves(Machine m) {
-        return rest.nextMoves(m, choosing).stream().filter(move -> !move.isWaiting()).toList();
+        return remainingPlan.nextMoves(m, kernelChoices).stream().filter(move -> !move.isWaiting()).toList();
     }
 
     /** Makes one of the {@link #moves} in a run. */
@@ -67,7 +67,7 @@ public final class CallInProgress {
 
     /** Moves the plan past a move, and returns the move's operation, if any. Does not run that operation. */
     private @Nullable Op advance(PlanMove move) {
-        rest = move.remainingPlan();
+        remainingPlan = move.remainingPlan();
         Op op = move.op();
         if (op != null) {
             steps.add(op);

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.litmus.run;
 
 import dev.pagetwin.checker.litmus.plan.CallPlans;
-import dev.pagetwin.checker.litmus.plan.FolioSizes;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -15,7 +14,6 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Chooses the size of the model's machine ({@link Bounds}) for the program of a litmus test: how many processes,
@@ -35,61 +33,8 @@ final class CaseBounds {
      */
     private static final int STORAGE_RATIO = 2;
 
-    private static final int PMD_PAGES = 1 << Bounds.MAX_ORDER;
-
     /** Half of the frames are on each NUMA node. */
     private static final int NODES = 2;
-
-    /** What the calls of a program use. */
-    private static final class Demand {
-        int processes = 1;
-        int addresses = 1;
-        int granules = 1;
-        int filePages;
-
-        /** The pages that the calls map, summed over all calls. */
-        int mappedPages;
-
-        /** Folios that are needed besides the mapped pages, such as the destination of a migration. */
-        int spareFolios = 1;
-
-        /** The largest folio order. */
-        int order;
-
-        Demand(Program program) {
-            order = FolioSizes.of(program.setup()).largestOrder();
-            for (Call call : program.calls()) {
-                processes = Math.max(processes, 1 + Math.max(call.mm(), call.get(Arg.CHILD)));
-                granules = Math.max(granules, call.get(Arg.GRANULE) + call.get(Arg.GRANULES));
-                if (call.type().takes(Arg.VA)) {
-                    int end = Math.max(call.range().end(), call.destination().end());
-                    addresses = Math.max(addresses, end);
-                }
-                if (usesFile(call)) {
-                    filePages = Math.max(filePages, call.get(Arg.OFF) + call.len());
-                }
-                switch (call.type()) {
-                    case MMAP, FALLOCATE -> mappedPages += call.len();
-                    // With dontunmap the source stays mapped, so the whole length is new. Otherwise only the growth is.
-                    case MREMAP -> mappedPages += call.has(Arg.DONTUNMAP) ? call.len() : call.get(Arg.GROW);
-                    case SOFT_OFFLINE, PIN -> spareFolios++;
-                    case THP -> order = Math.max(order, FolioSizes.of(call).largestOrder());
-                    // Only a range of at least a PMD's size can be collapsed into a THP.
-                    case COLLAPSE -> order = Math.max(order, call.len() >= PMD_PAGES ? Bounds.MAX_ORDER : 0);
-                    default -> {}
-                }
-            }
-            if (order == Bounds.MAX_ORDER && collapsesAfterSwap(program)) {
-                // Pages that come back from swap get the highest frames, and other pages the lowest. The new THP needs
-                // a free, aligned block between the two.
-                spareFolios++;
-            }
-            if (filePages > 0 && program.uses(Arg.GROW)) {
-                // An mremap may grow a mapping of the file up to the file's end.
-                filePages = program.setup().get(Arg.PAGES);
-            }
-        }
-    }
 
     private CaseBounds() {}
 
@@ -109,19 +54,18 @@ final class CaseBounds {
     }
 
     private static boolean canRun(Design design, Bounds bounds) {
-        // skipReason() says why the design cannot run on a machine, or returns null if it can.
         return design.skipReason(bounds) == null;
     }
 
     /** A machine without contpte and without dynamic tag storage. */
     private static Bounds basicBounds(Program program, Design design) throws ModelLacks {
-        Demand demand = new Demand(program);
+        ProgramDemand demand = new ProgramDemand(program);
         int order = demand.order;
         int framesPerNode = framesPerNode(demand);
         if (demand.mappedPages > framesPerNode || demand.filePages > CallPlans.MAX_FILE_PAGES) {
             throw new ModelLacks("room for " + Math.max(demand.filePages, demand.mappedPages) + " pages");
         }
-        int addresses = Math.min(Va.MAX, demand.addresses + temporaryPages(program, order));
+        int addresses = Math.min(Va.MAX, demand.addresses + addressesForOverlappingMremap(program, order));
         int slots = program.setup().is(Arg.SWAP, "one-slot") ? 1 : slotsFor(framesPerNode, order);
         // As in a real page, the number of granules is a power of two, so round up.
         int granules = Integer.highestOneBit(2 * demand.granules - 1);
@@ -142,7 +86,7 @@ final class CaseBounds {
     }
 
     /** The page frames that one NUMA node needs to hold all pages of the program. */
-    private static int framesPerNode(Demand demand) {
+    private static int framesPerNode(ProgramDemand demand) {
         int order = demand.order;
         // Each process may get its own copy of each page. Large folios need room for one more copy. A large folio stays
         // allocated as long as one of its pages is in use, even if all its other pages have been copied.
@@ -153,19 +97,6 @@ final class CaseBounds {
         // The model has a limited number of frames. Few programs copy every page, so that limit rarely matters. A case
         // that does run out of frames is skipped.
         return Math.min(Pfn.MAX / NODES, (folios * copies + demand.spareFolios) * folioPages);
-    }
-
-    private static boolean usesFile(Call call) {
-        boolean namesOffsetOnly = call.type().takes(Arg.OFF) && !call.type().takes(Arg.VA);
-        return call.is(Arg.MAP, "shared") || namesOffsetOnly;
-    }
-
-    /** Whether the program collapses pages into a THP after a call that may have swapped some out. */
-    private static boolean collapsesAfterSwap(Program program) {
-        Set<CallType> pagingOut = Set.of(CallType.PAGEOUT, CallType.PROCESS_MADVISE, CallType.RECLAIM);
-        return program.calls().stream()
-                .dropWhile(call -> !pagingOut.contains(call.type()))
-                .anyMatch(call -> call.type() == CallType.COLLAPSE);
     }
 
     /**
@@ -180,7 +111,7 @@ final class CaseBounds {
      * The number of extra addresses that an mremap to an overlapping range needs. That call is made as two moves, first
      * to a free range and then to the destination. The free range needs up to a folio of slack for alignment.
      */
-    private static int temporaryPages(Program program, int order) {
+    private static int addressesForOverlappingMremap(Program program, int order) {
         return program.calls().stream()
                 .filter(call -> call.type() == CallType.MREMAP && call.get(Arg.TO) != call.va())
                 .filter(call -> call.range().overlaps(call.destination()))

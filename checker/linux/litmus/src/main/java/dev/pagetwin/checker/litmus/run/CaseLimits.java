@@ -21,7 +21,7 @@ final class CaseLimits {
      * The settings that the model supports. The number of CPUs does not matter, since the model tries every
      * interleaving.
      */
-    private static final Set<Arg> SETTINGS =
+    private static final Set<Arg> SUPPORTED_SETTINGS =
             EnumSet.of(Arg.PAGES, Arg.ORDER, Arg.SMALLER, Arg.SWAP, Arg.CPUS, Arg.READAHEAD, Arg.SETTLED);
 
     private static final Set<String> SWAP_DEVICES = Set.of("zram", "brd", "loop", "file", "one-slot");
@@ -32,15 +32,15 @@ final class CaseLimits {
         Program program = testCase.program();
         Call setup = program.setup();
         for (Arg arg : setup.type().args()) {
-            require(SETTINGS.contains(arg) || !setup.has(arg), setup, arg, "");
+            require(SUPPORTED_SETTINGS.contains(arg) || !setup.has(arg), setup, arg, "");
         }
         require(SWAP_DEVICES.contains(setup.word(Arg.SWAP)), setup, Arg.SWAP, "");
         require(setup.get(Arg.ORDER) <= Bounds.MAX_ORDER, setup, Arg.ORDER, "");
         for (int i = 0; i < program.calls().size(); i++) {
             Call call = program.calls().get(i);
-            String lacking = CallPlans.unsupportedPartOf(call);
-            if (lacking != null) {
-                throw new ModelLacks(lacking);
+            String unsupportedPart = CallPlans.unsupportedPartOf(call);
+            if (unsupportedPart != null) {
+                throw new ModelLacks(unsupportedPart);
             }
             require(call.get(Arg.ORDER) <= Bounds.MAX_ORDER, call, Arg.ORDER, "");
             require(!call.has(Arg.FAIL_NTH) || i == testCase.sweptFailureCall(), call, Arg.FAIL_NTH, "; write fail-nth=*");
@@ -73,16 +73,16 @@ final class CaseLimits {
      * have taken them, and the model does not.
      */
     private static void checkKsm(List<Call> calls) throws ModelLacks {
-        Call earlier = null;
-        boolean hasSpread = false;
+        Call earlierKsm = null;
+        boolean hasForkOrMremapSinceKsm = false;
         for (Call call : calls) {
             if (call.type() == CallType.KSM) {
-                if (earlier != null && (hasSpread || !earlier.range().equals(call.range()))) {
+                if (earlierKsm != null && (hasForkOrMremapSinceKsm || !earlierKsm.range().equals(call.range()))) {
                     throw new ModelLacks("ksm on more than one range");
                 }
-                earlier = call;
+                earlierKsm = call;
             }
-            hasSpread |= earlier != null && (call.type() == CallType.FORK || call.type() == CallType.MREMAP);
+            hasForkOrMremapSinceKsm |= earlierKsm != null && (call.type() == CallType.FORK || call.type() == CallType.MREMAP);
         }
     }
 }

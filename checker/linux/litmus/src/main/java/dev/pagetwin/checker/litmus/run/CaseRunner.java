@@ -29,28 +29,28 @@ import java.util.Set;
  */
 public final class CaseRunner {
     /**
-     * The budget of work for one case. Each step costs {@link #BASE_WORK} plus the size of the machine. No further run
-     * starts once the budget is used up.
+     * The budget of work for one case. Each step costs {@link #FIXED_WORK_PER_STEP} plus the size of the
+     * machine. No further run starts once the budget is used up.
      */
-    private static final long MOST_WORK = 30_000_000;
+    private static final long WORK_BUDGET = 30_000_000;
 
     /**
      * The number of runs that a case gets even if its budget is used up. A case with a THP would otherwise get only one
      * or two.
      */
-    private static final int LEAST_RUNS = 16;
+    private static final int MIN_RUNS = 16;
 
     /** The part of a step's cost that does not depend on the size of the machine. */
-    private static final int BASE_WORK = 100;
+    private static final int FIXED_WORK_PER_STEP = 100;
 
     /**
      * The size of the largest machine whose whole state is compared with the specification after every step. A larger
      * machine, as for a THP, is compared only after each call.
      */
-    private static final int MOST_ENTRIES_COMPARED = 1000;
+    private static final int MAX_SIZE_COMPARED_EACH_STEP = 1000;
 
     /** The most steps (operations of the specification) in one run. A case with a longer run is not supported. */
-    private static final int MOST_STEPS = 200_000;
+    private static final int MAX_STEPS = 200_000;
 
     /**
      * What the runs of one case have found so far: the runs with each outcome, the first run with each kind of failure,
@@ -70,24 +70,25 @@ public final class CaseRunner {
 
         void addOutcome(RunOutcome outcome, SizedRun steps, CaseRun run) {
             outcomes.merge(outcome, new CaseResult.Runs(/* count= */ 1, steps, run.release()), CaseResult.Runs::plus);
-            run.limits()
-                    .forEach((limit, facts) -> limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>())
-                            .addAll(facts));
+            for (Map.Entry<ModelLimit, Set<String>> unknownFacts : run.limits().entrySet()) {
+                limits.computeIfAbsent(unknownFacts.getKey(), absent -> new LinkedHashSet<>())
+                        .addAll(unknownFacts.getValue());
+            }
         }
     }
 
     private final Design design;
     private final Compare compare;
-    private final long mostWork;
+    private final long workBudget;
 
     public CaseRunner(Design design, Compare compare) {
-        this(design, compare, MOST_WORK);
+        this(design, compare, WORK_BUDGET);
     }
 
-    CaseRunner(Design design, Compare compare, long mostWork) {
+    CaseRunner(Design design, Compare compare, long workBudget) {
         this.design = design;
         this.compare = compare;
-        this.mostWork = mostWork;
+        this.workBudget = workBudget;
     }
 
     /**
@@ -97,7 +98,6 @@ public final class CaseRunner {
      */
     public CaseResult run(Litmus test, Litmus.Case testCase) {
         try {
-            // Throws ModelLacks if the case uses something that the model does not support.
             CaseLimits.check(testCase);
             Bounds bounds = CaseBounds.fitting(testCase.program(), design);
             return explore(test, testCase, bounds);
@@ -122,9 +122,8 @@ public final class CaseRunner {
                     result.failures().get(0).bounds(), result.failures().get(0).ops());
         }
         for (Map.Entry<RunOutcome, CaseResult.Runs> runs : result.outcomes().entrySet()) {
-            // renumberedAsInFile() renumbers the outcome's calls as in the test's file. witness() is a run with that
-            // outcome.
-            if (!test.breaksAssumption(testCase, testCase.anyChoice().renumberedAsInFile(runs.getKey()))) {
+            RunOutcome outcome = testCase.anyChoice().renumberedAsInFile(runs.getKey());
+            if (!test.breaksAssumption(testCase, outcome)) {
                 return runs.getValue().witness();
             }
         }
@@ -141,7 +140,7 @@ public final class CaseRunner {
         SetupEffects effects = new SetupEffects(testCase.program(), test.namesSwap());
         DataValues data = new DataValues(testCase.program());
         long work = 0;
-        for (int started = 0; (started < LEAST_RUNS || work < mostWork) && decisions.startNextRun(); started++) {
+        for (int started = 0; (started < MIN_RUNS || work < workBudget) && decisions.startNextRun(); started++) {
             LiveRun run = boot(bounds);
             CaseRun caseRun = new CaseRun(testCase, run, decisions, effects, data);
             RunOutcome outcome;
@@ -157,14 +156,13 @@ public final class CaseRunner {
                 // Throwing would report the case as skipped, and hide the failures of earlier runs. Just stop.
                 break;
             }
-            // Null unless the design has differed from the specification.
             Divergence divergence = run.divergence();
             if (divergence != null) {
                 findings.addFailure(new CaseResult.FailedRun(bounds, run.ops(), divergence));
             } else {
                 findings.addOutcome(outcome, new SizedRun(bounds, stepsOfCalls), caseRun);
             }
-            work += (1L + run.ops().size()) * (BASE_WORK + ModelSize.entries(bounds));
+            work += (1L + run.ops().size()) * (FIXED_WORK_PER_STEP + ModelSize.entries(bounds));
         }
         // The notes name the test's settings that have had no effect in any run.
         List<String> notes = findings.outcomes.isEmpty() ? List.of() : effects.notes(testCase.sweptFailureCall());
@@ -180,20 +178,20 @@ public final class CaseRunner {
     }
 
     private LiveRun boot(Bounds bounds) throws NotApplicable {
-        LiveRun run = LiveRun.boot(bounds, design, compare).withShortcuts().limitedTo(MOST_STEPS);
-        // On a large machine, compare only every MOST_STEPS steps. No run is longer than that, so this turns the
+        LiveRun run = LiveRun.boot(bounds, design, compare).withShortcuts().limitedTo(MAX_STEPS);
+        // On a large machine, compare only every MAX_STEPS steps. No run is longer than that, so this turns the
         // comparison after each step off.
-        return ModelSize.entries(bounds) > MOST_ENTRIES_COMPARED ? run.compareEvery(MOST_STEPS) : run;
+        return ModelSize.entries(bounds) > MAX_SIZE_COMPARED_EACH_STEP ? run.compareEvery(MAX_STEPS) : run;
     }
 
     /**
      * Runs the cleanup steps, in which the design is checked once more. Throws if the run was cut off at
-     * {@link #MOST_STEPS}.
+     * {@link #MAX_STEPS}.
      */
     private static void cleanUp(LiveRun run) throws ModelLacks {
         Cleanup.end(run);
         if (run.isOver() && !run.hasFailed()) {
-            throw new ModelLacks("runs of more than " + MOST_STEPS + " steps");
+            throw new ModelLacks("runs of more than " + MAX_STEPS + " steps");
         }
     }
 }

@@ -52,23 +52,41 @@ final class DataValues {
         int passes = program.uses(Arg.RACE) ? 2 : 1;
         for (int pass = 0; pass < passes; pass++) {
             for (Call call : program.calls()) {
-                int pagesWritten = call.type().takes(Arg.DATA) ? call.len() : 0;
-                for (int i = 0; i < pagesWritten; i++) {
-                    int written = call.written(i, call.get(Arg.GRANULE));
-                    bytes.add(written);
-                    bytesAt(bytesByAddress, call.va() + i).add(written);
-                    int firstGranule = call.get(Arg.GRANULE);
-                    granuleRanges.add(new GranuleRange(firstGranule, firstGranule + call.get(Arg.GRANULES)));
+                if (call.type().takes(Arg.DATA)) {
+                    addWrite(call, bytes, bytesByAddress, granuleRanges);
                 }
-                int pagesMoved = call.type() == CallType.MREMAP ? call.len() : 0;
-                for (int i = 0; i < pagesMoved; i++) {
-                    bytesAt(bytesByAddress, call.get(Arg.TO) + i).addAll(bytesAt(bytesByAddress, call.va() + i));
+                if (call.type() == CallType.MREMAP) {
+                    addMove(call, bytesByAddress);
                 }
             }
         }
-        // The kernel also looks at data, to find zero-filled and equal pages. Skip the test if the model's single value
-        // per page could give another answer than the real bytes.
         boolean hasUnevenPages = variesByGranule || granuleRanges.size() > 1;
+        requireOneValuePerPageSuffices(program, bytes, hasUnevenPages);
+    }
+
+    private static void addWrite(
+            Call write, Set<Integer> bytes, Map<Integer, Set<Integer>> byAddress, Set<GranuleRange> granuleRanges) {
+        int firstGranule = write.get(Arg.GRANULE);
+        for (int i = 0; i < write.len(); i++) {
+            int written = write.written(i, firstGranule);
+            bytes.add(written);
+            bytesAt(byAddress, write.va() + i).add(written);
+            granuleRanges.add(new GranuleRange(firstGranule, firstGranule + write.get(Arg.GRANULES)));
+        }
+    }
+
+    private static void addMove(Call mremap, Map<Integer, Set<Integer>> byAddress) {
+        for (int i = 0; i < mremap.len(); i++) {
+            bytesAt(byAddress, mremap.get(Arg.TO) + i).addAll(bytesAt(byAddress, mremap.va() + i));
+        }
+    }
+
+    /**
+     * The kernel also looks at data, to find zero-filled and equal pages. This method throws, and so skips the
+     * test, if the model's single value per page could give another answer than the real bytes.
+     */
+    private static void requireOneValuePerPageSuffices(Program program, Set<Integer> bytes, boolean hasUnevenPages)
+            throws ModelLacks {
         boolean usesKsm = program.calls().stream().anyMatch(call -> call.type() == CallType.KSM);
         if (hasUnevenPages && (usesKsm || bytes.contains(0))) {
             throw new ModelLacks("different data in the granules of a page");
@@ -100,8 +118,8 @@ final class DataValues {
         List<Integer> candidates = reachable.stream()
                 .filter(written -> CallPlans.dataValue(written) == Integer.parseInt(value))
                 .toList();
-        return candidates.size() == 1 && granuleRanges.size() == 1 && !variesByGranule
-                ? candidates.get(0).toString()
+        boolean allWritesCoverSameGranules = granuleRanges.size() == 1 && !variesByGranule;
+        return candidates.size() == 1 && allWritesCoverSameGranules ? candidates.get(0).toString()
                 : RunOutcome.UNKNOWN;
     }
 }

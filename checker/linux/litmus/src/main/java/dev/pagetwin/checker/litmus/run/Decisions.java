@@ -44,7 +44,7 @@ final class Decisions {
     private long branchCount;
 
     /** The states that were passed to {@link #revisits}. */
-    private final Set<Object> states = new HashSet<>();
+    private final Set<Object> recordedStates = new HashSet<>();
 
     private boolean queuesAlternatives;
 
@@ -83,12 +83,17 @@ final class Decisions {
         return replayedOptions.getOrDefault(decision, 0);
     }
 
+    /** Makes a decision among options of which none preempts a thread. */
+    int chooseWithoutPreemption(int options) {
+        return choose(options, /* firstPreempting= */ options);
+    }
+
     /**
      * Records a state, which must determine the rest of the run. Returns whether an earlier run has reached the same
      * state by other decisions. If so, that run has queued all continuations already.
      */
     boolean revisits(Object state) {
-        boolean wasSeenBefore = !states.add(state);
+        boolean wasSeenBefore = !recordedStates.add(state);
         boolean isPastReplay = nextDecision > current.decision();
         return wasSeenBefore && isPastReplay;
     }

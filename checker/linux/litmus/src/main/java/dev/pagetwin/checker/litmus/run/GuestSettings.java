@@ -48,19 +48,19 @@ final class GuestSettings {
 
     private int swapDevice;
     /** Whether large folios are enabled for shmem. */
-    private boolean largeShmem;
+    private boolean hasLargeShmemFolios;
     /** Whether the test has used {@code MADV_NOHUGEPAGE} so far. */
-    private boolean noHugePages;
+    private boolean usedNoHugePageAdvice;
     /** Whether the test has used {@code MADV_HUGEPAGE} so far. */
-    private boolean wantsHugePages;
+    private boolean usedHugePageAdvice;
 
     /**
      * The addresses at which {@code MADV_HUGEPAGE} or {@code MADV_MERGEABLE} has begun or ended, and so may have split
      * a VMA.
      */
-    private final Set<Integer> adviceEnds = new HashSet<>();
+    private final Set<Integer> adviceBoundaries = new HashSet<>();
 
-    /** Whether an mremap has come after one of these madvise calls, so that {@link #adviceEnds} may be out of date. */
+    /** Whether an mremap has come after one of these madvise calls, so that the boundaries may be out of date. */
     private boolean hasMovedAdvice;
 
     GuestSettings(Program program) {
@@ -69,7 +69,7 @@ final class GuestSettings {
                 FolioSizes.of(setup),
                 IntStream.of(RunOutcome.writtenGranules(program)).boxed().toList());
         swapDevice = setup.get(Arg.SWAP);
-        largeShmem = setup.has(Arg.ORDER);
+        hasLargeShmemFolios = setup.has(Arg.ORDER);
     }
 
     CallPlans plans() {
@@ -89,22 +89,22 @@ final class GuestSettings {
         switch (call.type()) {
             case THP -> {
                 plans = new CallPlans(FolioSizes.of(call), plans.shownGranules());
-                largeShmem = call.has(Arg.ORDER);
+                hasLargeShmemFolios = call.has(Arg.ORDER);
             }
             case SWAPOFF -> swapDevice = call.get(Arg.SWAP);
-            case NOHUGEPAGE -> noHugePages = true;
+            case NOHUGEPAGE -> usedNoHugePageAdvice = true;
             case HUGEPAGE, KSM -> {
-                adviceEnds.addAll(List.of(call.va(), call.range().end()));
-                wantsHugePages |= call.type() == CallType.HUGEPAGE;
+                adviceBoundaries.addAll(List.of(call.va(), call.range().end()));
+                usedHugePageAdvice |= call.type() == CallType.HUGEPAGE;
             }
-            case MREMAP -> hasMovedAdvice |= !adviceEnds.isEmpty();
+            case MREMAP -> hasMovedAdvice |= !adviceBoundaries.isEmpty();
             default -> {}
         }
     }
 
     /** Throws if one of the settings could make Linux do something else than this operation. */
     void check(Op op, Machine m) throws ModelLacks {
-        if (largeShmem && op instanceof Shmem.Add) {
+        if (hasLargeShmemFolios && op instanceof Shmem.Add) {
             throw new ModelLacks("large shmem folios");
         }
         if (swapDevice != setup.get(Arg.SWAP) && (op instanceof Reclaim.AddToSwap || op instanceof Pageout.Writepage)) {
@@ -112,7 +112,7 @@ final class GuestSettings {
         }
         boolean fillsHole = op instanceof Fault || op instanceof ZeroPage.Fault || op instanceof Large.Fault;
         boolean hasRoomForThp = m.bounds().vas() >= (1 << Bounds.MAX_ORDER);
-        if (fillsHole && wantsHugePages && hasRoomForThp && !plans.sizes().hasPmdSize()) {
+        if (fillsHole && usedHugePageAdvice && hasRoomForThp && !plans.sizes().hasPmdSize()) {
             throw new ModelLacks("THPs by madvise.hugepage; write setup order=pmd");
         }
         boolean allocatesLargeFolio = op instanceof Large.Fault
@@ -120,10 +120,10 @@ final class GuestSettings {
                 || op instanceof LargeSwapIn.Read
                 || op instanceof Collapse;
         if (allocatesLargeFolio) {
-            if (noHugePages) {
+            if (usedNoHugePageAdvice) {
                 throw new ModelLacks("faults and collapses after madvise.nohugepage");
             }
-            if (hasMovedAdvice || spansAdviceEnd(op, m)) {
+            if (hasMovedAdvice || spansAdviceBoundary(op, m)) {
                 throw new ModelLacks("large folios across the end of a range of madvise.hugepage or ksm");
             }
             if (m.bounds().slots() == 1) {
@@ -132,8 +132,8 @@ final class GuestSettings {
         }
     }
 
-    /** Whether the large folio that an operation allocates would lie across one of the {@link #adviceEnds}. */
-    private boolean spansAdviceEnd(Op op, Machine m) {
+    /** Whether the large folio that an operation allocates would lie across one of the {@link #adviceBoundaries}. */
+    private boolean spansAdviceBoundary(Op op, Machine m) {
         int pages = 1 << m.bounds().order();
         Va va;
         if (op instanceof Large.Fault fault) {
@@ -147,6 +147,6 @@ final class GuestSettings {
             va = op instanceof Pmd.Fault fault ? fault.va() : ((Collapse) op).va();
         }
         int first = va.index() / pages * pages; // rounded down to the folio's start
-        return IntStream.range(first + 1, first + pages).anyMatch(adviceEnds::contains);
+        return IntStream.range(first + 1, first + pages).anyMatch(adviceBoundaries::contains);
     }
 }

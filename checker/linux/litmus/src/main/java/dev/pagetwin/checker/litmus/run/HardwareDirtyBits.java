@@ -28,7 +28,7 @@ final class HardwareDirtyBits {
     private record Mapping(MmId mm, Va va, Pfn page, boolean isPmd, boolean tagged) {}
 
     /** The mappings that are dirty without the software bit. */
-    private final Set<Mapping> mappings = new HashSet<>();
+    private final Set<Mapping> hardwareDirty = new HashSet<>();
 
     void afterStep(Op op, Machine before, Machine after) {
         if (op instanceof Store store) {
@@ -38,9 +38,9 @@ final class HardwareDirtyBits {
         }
         // The kernel moves the state into the software bit whenever it changes a PTE, but mremap keeps the bits.
         List<Mapping> changed =
-                mappings.stream().filter(mapping -> !isDirtyIn(after, mapping)).toList();
+                hardwareDirty.stream().filter(mapping -> !isDirtyIn(after, mapping)).toList();
         for (Mapping mapping : changed) {
-            mappings.remove(mapping);
+            hardwareDirty.remove(mapping);
             if (op instanceof Mremap.MovePte || op instanceof Batch.Move) {
                 addIfMoved(mapping, before, after);
             }
@@ -52,16 +52,17 @@ final class HardwareDirtyBits {
         for (Va va : after.mm(old.mm()).ptes().keys()) {
             Mapping moved = new Mapping(old.mm(), va, old.page(), old.isPmd(), old.tagged());
             if (isDirtyIn(after, moved) && !isDirtyIn(before, moved)) {
-                mappings.add(moved);
+                hardwareDirty.add(moved);
             }
         }
     }
 
     private void afterWrite(Machine before, MmId mm, Va va) {
         Mapping mapping = writableMapping(before, mm, va);
-        boolean isTracked = before.bounds().cont() <= 1 || before.mm(mm).pmdMapped(va);
+        boolean hasContpte = before.bounds().cont() > 1;
+        boolean isTracked = !hasContpte || before.mm(mm).pmdMapped(va);
         if (mapping != null && isTracked && !before.mm(mm).presentAt(va).dirty()) {
-            mappings.add(mapping);
+            hardwareDirty.add(mapping);
         }
     }
 
@@ -86,6 +87,6 @@ final class HardwareDirtyBits {
 
     boolean lacksSoftwareBit(Machine m, MmId mm, Va va) {
         Mapping mapping = writableMapping(m, mm, va);
-        return mapping != null && mappings.contains(mapping);
+        return mapping != null && hardwareDirty.contains(mapping);
     }
 }

@@ -59,17 +59,17 @@ final class PageFacts {
     private final Map<String, Long> encodedPtes;
 
     /** Whether any process has a locked VMA. The flags {@code mlocked} and {@code unevictable} are then unknown. */
-    private final boolean hasMlocked;
+    private final boolean hasLockedVma;
     /** Says which release of Linux the run imitates. */
-    private final KernelChoices choosing;
+    private final KernelChoices kernelChoices;
 
-    PageFacts(LiveRun run, MmId mm, HardwareDirtyBits dirtyBits, KernelChoices choosing) {
-        this.choosing = choosing;
+    PageFacts(LiveRun run, MmId mm, HardwareDirtyBits dirtyBits, KernelChoices kernelChoices) {
+        this.kernelChoices = kernelChoices;
         this.dirtyBits = dirtyBits;
         this.m = run.machine();
         this.mm = mm;
         this.encodedPtes = run.twin().implementation().words(m);
-        this.hasMlocked = m.mms().any(space -> space.vmas().any(Vma::locked));
+        this.hasLockedVma = m.mms().any(space -> space.vmas().any(Vma::locked));
     }
 
     /** The facts of one page, by name. */
@@ -97,7 +97,7 @@ final class PageFacts {
         } else {
             addPhysicalPage(facts, page, /* isPrivate= */ offset == null);
         }
-        facts.put(RunOutcome.SAVED_TAGS, flag(slot != null && m.tagStore().saved().has(slot)));
+        facts.put(RunOutcome.SAVED_TAGS, yesOrNo(slot != null && m.tagStore().saved().has(slot)));
         facts.put(RunOutcome.SWAP_COUNT, Integer.toString(slot == null ? 0 : m.users(slot)));
         return facts;
     }
@@ -110,15 +110,15 @@ final class PageFacts {
     private void addPte(Map<String, String> facts, Va va, @Nullable Pte pte) {
         boolean present = pte instanceof Pte.Mapped;
         long encoded = present ? encodedPtes.getOrDefault(mm + " " + va, 0L) : 0;
-        PTE_BITS.forEach((name, bit) -> facts.put(name, flag(hasBit(encoded, bit))));
+        PTE_BITS.forEach((name, bit) -> facts.put(name, yesOrNo(hasBit(encoded, bit))));
         boolean isValid = hasBit(encoded, /* bit= */ 0);
-        facts.put("non-present", flag(pte != null && !isValid));
-        facts.put("block", flag(present && m.mm(mm).pmdMapped(va)));
-        facts.put("present", flag(present));
-        facts.put("swapped", flag(pte != null && !present));
-        facts.put("file", flag(pte != null && m.offset(mm, va) != null));
-        facts.put("exclusive", flag(pte instanceof Pte.Present entry && seemsExclusive(va, entry.page())));
-        facts.put("zero", flag(pte instanceof Pte.Zero));
+        facts.put("non-present", yesOrNo(pte != null && !isValid));
+        facts.put("block", yesOrNo(present && m.mm(mm).pmdMapped(va)));
+        facts.put("present", yesOrNo(present));
+        facts.put("swapped", yesOrNo(pte != null && !present));
+        facts.put("file", yesOrNo(pte != null && m.offset(mm, va) != null));
+        facts.put("exclusive", yesOrNo(pte instanceof Pte.Present entry && pagemapExclusiveBit(va, entry.page())));
+        facts.put("zero", yesOrNo(pte instanceof Pte.Zero));
         // "young" is known only without a present PTE.
         if (!present) {
             facts.put("young", RunOutcome.NO);
@@ -129,18 +129,18 @@ final class PageFacts {
     }
 
     /** The exclusive bit of pagemap. Linux 7.3 gives every page of a PMD mapping the bit of the first page. */
-    private boolean seemsExclusive(Va va, Pfn page) {
+    private boolean pagemapExclusiveBit(Va va, Pfn page) {
         boolean pageIsExclusive = m.mappings(page) == 1;
         boolean headIsExclusive = m.mm(mm).pmdMapped(va) ? m.mappings(m.head(page)) == 1 : pageIsExclusive;
         // Asking for the release forces the run to pick a release, so ask only if the answer matters.
-        boolean goesByHead = pageIsExclusive != headIsExclusive && choosing.followsLinux73();
+        boolean goesByHead = pageIsExclusive != headIsExclusive && kernelChoices.followsLinux73();
         return goesByHead ? headIsExclusive : pageIsExclusive;
     }
 
     /** The facts of an address that has no page frame of its own: it is empty, in swap, or maps the zero page. */
     private static void addNoPhysicalPage(Map<String, String> facts, boolean zeroPage) {
         PAGE_FLAGS.forEach(name -> facts.put(name, RunOutcome.NO));
-        facts.put("resident", flag(zeroPage));
+        facts.put("resident", yesOrNo(zeroPage));
         facts.put("mapcount", "0");
         facts.put("node", RunOutcome.NOTHING);
         facts.put(RunOutcome.ORDER, zeroPage ? "0" : RunOutcome.NOTHING);
@@ -151,16 +151,16 @@ final class PageFacts {
 
     private void addPhysicalPage(Map<String, String> facts, Pfn page, boolean isPrivate) {
         Folio folio = m.folio(page);
-        facts.put("locked", flag(folio.locked()));
-        facts.put("dirty", flag(folio.dirty()));
-        facts.put("writeback", flag(folio.writeback()));
-        facts.put("swapcache", flag(folio.cached()));
-        facts.put("swapbacked", flag(!folio.lazyFree()));
-        facts.put("head", flag(folio.large() && m.head(page).equals(page)));
-        facts.put("tail", flag(!m.head(page).equals(page)));
-        facts.put("thp", flag(folio.large()));
+        facts.put("locked", yesOrNo(folio.locked()));
+        facts.put("dirty", yesOrNo(folio.dirty()));
+        facts.put("writeback", yesOrNo(folio.writeback()));
+        facts.put("swapcache", yesOrNo(folio.cached()));
+        facts.put("swapbacked", yesOrNo(!folio.lazyFree()));
+        facts.put("head", yesOrNo(folio.large() && m.head(page).equals(page)));
+        facts.put("tail", yesOrNo(!m.head(page).equals(page)));
+        facts.put("thp", yesOrNo(folio.large()));
         // /proc/kpageflags gives each page of a folio the flags of the first.
-        facts.put("mte-tagged", flag(m.page(m.head(page)).tagged()));
+        facts.put("mte-tagged", yesOrNo(m.page(m.head(page)).tagged()));
         facts.put("resident", RunOutcome.YES);
         facts.put("mapcount", Integer.toString(m.mappings(page)));
         facts.put("node", Integer.toString(Allocation.nodeOf(m, page)));
@@ -168,9 +168,9 @@ final class PageFacts {
         // For an unmapped private page, "anon" stays unknown. A folio in the swap cache is anonymous only if it was
         // mapped before, and the model does not remember that.
         if (!isPrivate || m.mappings(page) > 0) {
-            facts.put("anon", flag(isPrivate));
+            facts.put("anon", yesOrNo(isPrivate));
         }
-        if (!hasMlocked) {
+        if (!hasLockedVma) {
             facts.put("mlocked", RunOutcome.NO);
             facts.put("unevictable", RunOutcome.NO);
         }
@@ -180,7 +180,7 @@ final class PageFacts {
         return ((word >> bit) & 1) != 0;
     }
 
-    private static String flag(boolean value) {
+    private static String yesOrNo(boolean value) {
         return value ? RunOutcome.YES : RunOutcome.NO;
     }
 }

@@ -14,7 +14,7 @@ import java.util.Set;
  * then on, {@link #valueOf} reports the facts that it affects as unknown.
  */
 final class ReachedLimits {
-    private static final Set<String> CONTENT = Set.of("data", "tag");
+    private static final Set<String> CONTENT_FACTS = Set.of("data", "tag");
 
     private final Set<PlanLimit> met = EnumSet.noneOf(PlanLimit.class);
 
@@ -33,7 +33,8 @@ final class ReachedLimits {
      */
     void afterMadvFree() {
         for (PlanLimit name : met) {
-            if (ModelLimit.of(name).facts().containsAll(Set.of("head", "tail"))) {
+            boolean hidesFolioSizes = ModelLimit.of(name).facts().containsAll(Set.of("head", "tail"));
+            if (hidesFolioSizes) {
                 metBeforeMadvFree.add(name);
             }
         }
@@ -55,16 +56,17 @@ final class ReachedLimits {
      * @param isInSwap whether the fact is that of a page with a swap slot and no present PTE
      */
     String valueOf(String fact, String value, boolean isInSwap) {
-        String known = value;
+        String reported = value;
         for (PlanLimit name : met) {
             ModelLimit limit = ModelLimit.of(name);
             boolean touches = limit.facts().contains(fact) && (isInSwap || !limit.onlyInSwap());
-            boolean mayBeDiscarded = metBeforeMadvFree.contains(name) && CONTENT.contains(fact);
-            if ((touches || mayBeDiscarded || CallMeasure.named(fact) != null) && !value.equals(RunOutcome.UNKNOWN)) {
+            boolean mayBeDiscarded = metBeforeMadvFree.contains(name) && CONTENT_FACTS.contains(fact);
+            boolean isCostOrCounter = CallMeasure.named(fact) != null;
+            if ((touches || mayBeDiscarded || isCostOrCounter) && !value.equals(RunOutcome.UNKNOWN)) {
                 hidden.computeIfAbsent(limit, absent -> new LinkedHashSet<>()).add(fact);
-                known = RunOutcome.UNKNOWN;
+                reported = RunOutcome.UNKNOWN;
             }
         }
-        return known;
+        return reported;
     }
 }

@@ -35,7 +35,7 @@ final class ReleaseChoice implements KernelChoices {
     private boolean hasAllocatedPages;
 
     /** The large folios that three processes have mapped at once. */
-    private final Set<Pfn> mappedByThree = new HashSet<>();
+    private final Set<Pfn> foliosMappedByThree = new HashSet<>();
 
     /**
      * The option that each hidden choice of the current call has taken, by the choice's key. A <em>hidden choice</em>
@@ -43,8 +43,8 @@ final class ReleaseChoice implements KernelChoices {
      */
     private final Map<Object, Integer> hiddenChoices = new HashMap<>();
 
-    /** See {@link #afterCall}. */
-    private boolean knowsVmas = true;
+    /** False if Linux may keep VMAs apart that the model treats as a single VMA. */
+    private boolean vmasMatchLinux = true;
 
     ReleaseChoice(Decisions decisions, Call setup, ReachedLimits limits) {
         this.decisions = decisions;
@@ -69,20 +69,20 @@ final class ReleaseChoice implements KernelChoices {
     /**
      * Forgets the hidden choices of a call that has returned.
      *
-     * @param knowsVmas false if Linux may keep VMAs apart that the model treats as a single VMA. Hidden choices with
-     *     equal keys may then be decided differently
+     * @param vmasMatchLinux false if Linux may have more VMAs than the model. Two hidden choices with the same
+     *     key may then come out differently, so {@link #hiddenChoice} keeps all options open
      */
-    void afterCall(boolean knowsVmas) {
-        this.knowsVmas = knowsVmas;
+    void afterCall(boolean vmasMatchLinux) {
+        this.vmasMatchLinux = vmasMatchLinux;
         hiddenChoices.clear();
     }
 
     @Override
-    public <T> List<T> hiddenChoice(Object state, List<T> options) {
-        if (options.size() < 2 || !knowsVmas) {
+    public <T> List<T> hiddenChoice(Object key, List<T> options) {
+        if (options.size() < 2 || !vmasMatchLinux) {
             return options;
         }
-        int option = hiddenChoices.computeIfAbsent(state, unused -> chooseWithoutPreemption(options.size()));
+        int option = hiddenChoices.computeIfAbsent(key, unused -> decisions.chooseWithoutPreemption(options.size()));
         return List.of(options.get(option));
     }
 
@@ -94,44 +94,32 @@ final class ReleaseChoice implements KernelChoices {
     /** Updates the history from the state after a step. */
     void afterStep(Machine m) {
         hasAllocatedPages |= !m.folios().isEmpty();
-        mappedByThree.removeIf(m::free); // forget the folios that are free again
+        foliosMappedByThree.removeIf(m::free); // forget the folios that are free again
         if (m.bounds().order() > 0 && m.mms().keys().size() > 2) {
             for (Pfn head : m.folios().keys()) {
-                if (m.folio(head).large() && !mappedByThree.contains(head) && processesMapping(m, head) > 2) {
-                    mappedByThree.add(head);
+                if (m.folio(head).large() && !foliosMappedByThree.contains(head) && processesMapping(m, head) > 2) {
+                    foliosMappedByThree.add(head);
                 }
             }
         }
     }
 
     private static long processesMapping(Machine m, Pfn head) {
-        return m.mms()
-                .count(space -> space.ptes()
-                        .any(pte -> pte instanceof Pte.Present present
-                                && m.head(present.page()).equals(head)));
+        return m.mms().count(space -> space.ptes().any(pte -> mapsFolio(m, pte, head)));
+    }
+
+    private static boolean mapsFolio(Machine m, Pte pte, Pfn head) {
+        return pte instanceof Pte.Present present && m.head(present.page()).equals(head);
     }
 
     @Override
     public boolean mayHaveHadThreeProcesses(Machine m, Pfn head) {
-        return mappedByThree.contains(head);
+        return foliosMappedByThree.contains(head);
     }
 
     @Override
     public boolean hasAllocatedPages() {
         return hasAllocatedPages;
-    }
-
-    /** Makes a decision among options of which none preempts a thread. */
-    private int chooseWithoutPreemption(int options) {
-        return decisions.choose(options, /* firstPreempting= */ options);
-    }
-
-    /** The run's release. The first call chooses it. */
-    private LinuxRelease release() {
-        if (chosenRelease == null) {
-            chosenRelease = RELEASES.get(chooseWithoutPreemption(RELEASES.size()));
-        }
-        return chosenRelease;
     }
 
     /** If both releases have the operation, no release needs to be chosen. */
@@ -173,5 +161,13 @@ final class ReleaseChoice implements KernelChoices {
     @Override
     public boolean injectsFailure() {
         return injectsFailure;
+    }
+
+    /** The run's release. The first call chooses it. */
+    private LinuxRelease release() {
+        if (chosenRelease == null) {
+            chosenRelease = RELEASES.get(decisions.chooseWithoutPreemption(RELEASES.size()));
+        }
+        return chosenRelease;
     }
 }

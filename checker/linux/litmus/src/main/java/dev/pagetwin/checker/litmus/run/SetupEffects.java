@@ -14,21 +14,21 @@ import java.util.List;
  */
 final class SetupEffects {
     private final Program program;
-    private final boolean namesSwap;
-    private boolean hasWritten;
+    private final boolean testChoosesSwapDevice;
+    private boolean hasWrittenToSwap;
     private boolean hasSwappedZeroes;
     private boolean hasLargeFolio;
     private int injectedRuns;
 
-    SetupEffects(Program program, boolean namesSwap) {
-        this.namesSwap = namesSwap;
+    SetupEffects(Program program, boolean testChoosesSwapDevice) {
+        this.testChoosesSwapDevice = testChoosesSwapDevice;
         this.program = program;
     }
 
     /** Takes note of a call that has ended. */
-    void add(CallFacts call, Machine m) {
-        hasWritten |= call.hasCounted(CallFacts.PAGES_WRITTEN);
-        hasSwappedZeroes |= call.hasCounted(CallFacts.ZEROES_SWAPPED);
+    void add(CallCounters counters, Machine m) {
+        hasWrittenToSwap |= counters.hasCounted(CallCounters.PAGES_WRITTEN);
+        hasSwappedZeroes |= counters.hasCounted(CallCounters.ZEROES_SWAPPED);
         hasLargeFolio |= m.folios().any(Folio::large);
     }
 
@@ -43,13 +43,13 @@ final class SetupEffects {
     /**
      * A sentence for each setting that had no effect.
      *
-     * @param injected the index of the call with {@code fail-nth=*}, or a negative number
+     * @param injectedCallIndex the index of the call with {@code fail-nth=*}, or a negative number
      */
-    List<String> notes(int injected) {
+    List<String> notes(int injectedCallIndex) {
         Call setup = program.setup();
         List<String> notes = new ArrayList<>();
-        if (!hasWritten && (namesSwap || hasSwappedZeroes)) {
-            String subject = namesSwap
+        if (!hasWrittenToSwap && (testChoosesSwapDevice || hasSwappedZeroes)) {
+            String subject = testChoosesSwapDevice
                     ? "setup swap=" + setup.word(Arg.SWAP) + " had no effect: "
                     : "the swap device saw no I/O: ";
             notes.add(subject
@@ -63,9 +63,9 @@ final class SetupEffects {
         if (setup.has(Arg.CPUS) && !program.uses(Arg.RACE)) {
             notes.add("setup cpus=2 had no effect: no call has race=");
         }
-        if (injected >= 0 && injectedRuns == 0) {
+        if (injectedCallIndex >= 0 && injectedRuns == 0) {
             notes.add("fail-nth=* had no effect: no allocation of "
-                    + program.calls().get(injected).type().text() + " can fail in the model");
+                    + program.calls().get(injectedCallIndex).type().text() + " can fail in the model");
         }
         return notes;
     }

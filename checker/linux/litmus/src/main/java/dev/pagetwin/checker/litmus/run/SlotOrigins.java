@@ -21,7 +21,7 @@ import java.util.Map;
  * in as a single larger one is therefore a matter of chance, and the model cannot predict it.
  */
 final class SlotOrigins {
-    private final Map<SlotId, Integer> orders = new HashMap<>();
+    private final Map<SlotId, Integer> folioOrderBySlot = new HashMap<>();
 
     /** Takes note of an operation that has succeeded. */
     void afterStep(Op op, Machine before) {
@@ -29,7 +29,7 @@ final class SlotOrigins {
             SlotId first = add.slot();
             int order = before.folio(add.page()).order();
             for (int i = 0; first != null && i < 1 << order; i++) {
-                orders.put(first.plus(i), order);
+                folioOrderBySlot.put(first.plus(i), order);
             }
         }
     }
@@ -39,9 +39,10 @@ final class SlotOrigins {
         if (m.bounds().profile().device() != Profile.Device.SYNC) {
             return false;
         }
-        int least = sizes.hasSmallerOrders() ? 1 : sizes.largestOrder();
-        for (int order = least; order <= sizes.largestOrder() && order < Bounds.MAX_ORDER; order++) {
-            if (hasOnlySmallerLargeFolios(m, fault.mm(), Va.of(fault.va().index() >> order << order), order)) {
+        int leastOrder = sizes.hasSmallerOrders() ? 1 : sizes.largestOrder();
+        for (int order = leastOrder; order <= sizes.largestOrder() && order < Bounds.MAX_ORDER; order++) {
+            Va alignedStart = Va.of(fault.va().index() >> order << order);
+            if (hasOnlySmallerLargeFolios(m, fault.mm(), alignedStart, order)) {
                 return true;
             }
         }
@@ -58,8 +59,8 @@ final class SlotOrigins {
             if (entry == null || m.cachedAt(entry.slot()) != null) {
                 return false;
             }
-            int origin = orders.getOrDefault(entry.slot(), 0);
-            if (origin == 0 || origin >= order) {
+            int folioOrder = folioOrderBySlot.getOrDefault(entry.slot(), 0);
+            if (folioOrder == 0 || folioOrder >= order) {
                 return false;
             }
         }

@@ -62,7 +62,7 @@ final class VmaOrigins {
                 if (page != null
                         && previous != null
                         && m.head(page).equals(m.head(previous))
-                        && isBoundary(m, mm, va.index())) {
+                        && isHiddenBoundary(m, mm, va.index())) {
                     return true;
                 }
             }
@@ -73,7 +73,7 @@ final class VmaOrigins {
     /** Whether any process has a hidden boundary. */
     boolean hasHiddenBoundary(Machine m) {
         for (MmId mm : m.mms().keys()) {
-            if (m.mm(mm).vmas().keys().stream().anyMatch(va -> isBoundary(m, mm, va.index()))) {
+            if (m.mm(mm).vmas().keys().stream().anyMatch(va -> isHiddenBoundary(m, mm, va.index()))) {
                 return true;
             }
         }
@@ -81,7 +81,7 @@ final class VmaOrigins {
     }
 
     /** Whether there is a hidden boundary between this page and the previous page. */
-    private boolean isBoundary(Machine m, MmId mm, int va) {
+    private boolean isHiddenBoundary(Machine m, MmId mm, int va) {
         Vma vma = anonymousVmaAt(m, mm, va);
         return vma != null
                 && Objects.equals(vma, anonymousVmaAt(m, mm, va - 1))
@@ -111,14 +111,16 @@ final class VmaOrigins {
         Vma vma = anonymousVmaAt(m, mmap.mm(), neighbour);
         Origin origin = origin(mmap.mm(), neighbour);
         boolean isCompatible = vma != null && vma.equals(new Vma(vma.prot(), mmap.mte()));
-        return isCompatible && origin != null && origin.shift == 0 && !origin.isInherited ? origin : null;
+        boolean isShareable = origin != null && origin.shift == 0 && !origin.isInherited;
+        return isCompatible && isShareable ? origin : null;
     }
 
     private void move(Mremap mremap, Machine before) throws ModelLacks {
-        // len() is the old length and size() the new length. to() is null if the range stays in place.
         int from = mremap.va().index();
-        for (int va = from + 1; va < from + Math.min(mremap.len(), mremap.size()); va++) {
-            if (isBoundary(before, mremap.mm(), va)) {
+        int oldLength = mremap.len();
+        int newLength = mremap.size();
+        for (int va = from + 1; va < from + Math.min(oldLength, newLength); va++) {
+            if (isHiddenBoundary(before, mremap.mm(), va)) {
                 throw new ModelLacks("an mremap of two VMAs that Linux may not have merged");
             }
         }
@@ -127,9 +129,9 @@ final class VmaOrigins {
             return;
         }
         Va to = mremap.to();
-        int distance = to == null ? 0 : to.index() - from;
+        int distance = to == null ? 0 : to.index() - from; // no destination: resized in place
         Origin moved = new Origin(origin.anonVma, origin.shift + distance, origin.isInherited);
-        for (int i = 0; i < mremap.size(); i++) {
+        for (int i = 0; i < newLength; i++) {
             origins.put(new Address(mremap.mm(), from + distance + i), moved);
         }
     }
@@ -143,7 +145,7 @@ final class VmaOrigins {
                 continue;
             }
             boolean startsVma = !Objects.equals(vma, anonymousVmaAt(before, fork.mm(), va - 1))
-                    || isBoundary(before, fork.mm(), va);
+                    || isHiddenBoundary(before, fork.mm(), va);
             if (startsVma) {
                 lastAnonVma++;
             }

@@ -6,9 +6,10 @@ import java.util.Locale;
 
 /**
  * Every argument that a {@link Call} of a test program can have, such as {@code len=4} or {@code prot=ro}.
- * {@link CallType} says which call takes which.
+ * {@link CallType} says which call takes which. Programs write the constants' names in lower case.
  *
- * <p>A value is a small integer. Each constant begins with its help text, which is followed by one of:
+ * <p>A value is a small integer, and the least value is the default. Each constant begins with its help text,
+ * which is followed by one of:
  *
  * <ul>
  *   <li>nothing, for a flag with the values {@code no} and {@code yes};
@@ -16,13 +17,7 @@ import java.util.Locale;
  *   <li>the least and the greatest value, for a number.
  * </ul>
  *
- * <p>The least value is the default. The <em>test range</em> is the range of addresses that a program works on. A
- * <em>granule</em> is the part of a page that has one MTE tag. The <em>base</em> is the kernel without the patch.
- *
- * <p>The <em>setup</em> is the line of settings with which a program starts. The <em>specification</em> predicts what
- * each call may return, and the <em>model</em> is pagetwin's executable model of Linux's memory management.
- * {@code Compatibility} compares a patched kernel with the base. In a <em>race</em>, some calls run in a second thread
- * while the first thread is in a call.
+ * <p>The <em>test range</em> is the range of addresses that a program works on.
  */
 public enum Arg {
     // The process, and the pages that a call works on.
@@ -50,7 +45,7 @@ public enum Arg {
     // Reads and writes.
     GRANULE("the first granule in each page", 0, Content.GRANULES - 1),
     GRANULES("the number of granules in each page", 1, Content.GRANULES),
-    DATA("the byte that fills a granule; noise from " + Content.NOISE + " on", 0, Content.TORN - 1),
+    DATA("the byte that fills a granule; noise from " + Content.NOISE + " on", 0, Content.WRITABLE_BYTES - 1),
     TAG("the MTE tag", 0, Content.TAGS - 1),
     VARY("the value counts up by page, or also by granule", "no by-page by-granule"),
     IO("the I/O is buffered, O_DIRECT on the whole page, or RWF_DONTCACHE", "buffered direct dontcache"),
@@ -125,7 +120,7 @@ public enum Arg {
     COUNT("the number of children", 1, 200),
     NO_ROOM("the swap device is too small for the image"),
 
-    // The setup line, which holds the settings of a whole program. A few calls change these later.
+    // The first line of a program, "setup", which holds its settings. A few calls change these later.
     PAGES("the size of the test range and of the program's file", 1, 8192),
     BELOW("the pages of the range below a page table boundary", 0, 8191),
     HUGETLB("if not 0, each page is a hugetlb page of this order", 0, 13),
@@ -150,8 +145,8 @@ public enum Arg {
     LIMIT("if not 0, memory.max in pages", 0, 4096),
     SLOW_IO("asynchronous I/O advances only while the program waits"),
     /**
-     * The model has neither I/O that outlasts a call nor LRU batches. This setting makes a kernel finish both before
-     * each call, so that it can be compared with the model.
+     * pagetwin's model of Linux has neither I/O that outlasts a call nor LRU batches. This setting makes a kernel
+     * finish both before each call, so that it can be compared with the model.
      */
     SETTLED(
             "I/O ends and the LRU batches are drained before each call; if checked, each observe is held to the rules on"
@@ -165,22 +160,22 @@ public enum Arg {
     /** The guest's memory size, which is decided at boot. */
     RAM("the guest has room to hibernate, or for gigantic hugetlb pages", "usual large gigantic"),
     /**
-     * The program may make calls and races that the specification does not define. Only {@code Compatibility} judges
-     * what it reads. The kernel must not crash, stall or leak.
+     * The program may make calls and races whose result no {@link Rule} predicts. What it reads is only compared with
+     * the unpatched kernel (the base). The kernel must not crash, stall or leak.
      */
     UNCHECKED("reads are judged only against the base; crashes and leaks count"),
     HANDLER("what a thread does about userfaults, in place of SIGBUS", "none fill unregister register"),
     TRACKING("userfaultfd has UFFD_FEATURE_WP_UNPOPULATED, or WP_ASYNC", "plain unpopulated async"),
     POOL("the hugetlb pool is too small, or has only surplus pages", "ample tight surplus"),
 
-    // The arguments that every call takes: see COMMON.
+    // The arguments that every call takes: see COMMON. In a race, a second thread makes calls during this call.
     /**
      * The call's n-th allocation fails. If the call then fails, it is repeated without injection, and must complete.
      */
     FAIL_NTH("the n-th allocation in the call fails", 0, 1000),
     /** The call must return this error, and change nothing. See {@link Errors}. */
     ERROR("the call must fail with this error", "none EPERM ENOMEM EACCES EFAULT EINVAL"),
-    /** Any call that {@link CallType#passesAddress}, in an unchecked program. Only {@code Compatibility} judges it. */
+    /** For calls with {@link CallType#passesAddress}. The result is only compared with the unpatched kernel's. */
     VA_TAG("the tag on the address of page va=; needs unchecked=yes", 0, Content.TAGS - 1),
     TO_TAG("the tag on the address of page to=; needs unchecked=yes", 0, Content.TAGS - 1),
     RACE("this many following calls run in a second thread", 0, 4),

@@ -135,18 +135,28 @@ public final class Call {
         return get(Arg.LEN);
     }
 
+    /** The first page that the call names, by address or by file offset. An access has only one of the two. */
+    public int firstPage() {
+        return va() + get(Arg.OFF);
+    }
+
     /**
-     * The data or tag that the call writes to a granule of its i-th page. With {@code vary=}, the value counts up from
-     * page to page, or also from granule to granule.
+     * The data or tag that the call writes to a granule of one of its pages. With {@code vary=}, the value
+     * counts up from page to page, or also from granule to granule.
+     *
+     * @param pageIndex counted from the call's first page
      */
-    public int written(int i, int granule) {
-        boolean tags = type.takes(Arg.TAG);
-        int first = get(tags ? Arg.TAG : Arg.DATA) + (has(Arg.VARY) ? i : 0);
-        // There are 16 tags. Adding granule / 16 keeps the tags of a page from repeating every 16 granules.
-        int step = is(Arg.VARY, "by-granule") ? granule + granule / Content.TAGS : 0;
-        // Wrap around at the number of tags, or at the number of bytes that a test can write. TORN is the first byte
-        // value beyond these, and stands for mixed bytes.
-        return (first + step) % (tags ? Content.TAGS : Content.TORN);
+    public int written(int pageIndex, int granule) {
+        boolean writesTags = type.takes(Arg.TAG);
+        int value = get(writesTags ? Arg.TAG : Arg.DATA);
+        if (has(Arg.VARY)) {
+            value += pageIndex;
+        }
+        if (is(Arg.VARY, "by-granule")) {
+            // There are 16 tags. Adding granule / 16 keeps the tags of a page from repeating every 16 granules.
+            value += granule + granule / Content.TAGS;
+        }
+        return value % (writesTags ? Content.TAGS : Content.WRITABLE_BYTES);
     }
 
     /** The pages that the call names. */

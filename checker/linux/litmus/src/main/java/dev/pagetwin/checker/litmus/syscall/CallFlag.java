@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-/** What a call reports, and how Linux runs it. From the latter, {@link Step} decides which races are linearizable. */
+/** What a call reports, and how Linux runs it, which {@link RaceLinearizability} needs to know. */
 enum CallFlag {
     /** The call fills empty pages, and its result tells which pages were empty. */
     FILLS,

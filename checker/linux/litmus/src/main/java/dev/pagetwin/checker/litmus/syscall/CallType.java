@@ -168,7 +168,8 @@ public enum CallType {
         this.text = words[0];
         this.rule = rule;
         this.flags = Set.of(flags);
-        this.args = text.equals("setup") ? EnumSet.noneOf(Arg.class) : EnumSet.copyOf(Arg.COMMON);
+        boolean isSetup = text.equals("setup");
+        this.args = isSetup ? EnumSet.noneOf(Arg.class) : EnumSet.copyOf(Arg.COMMON);
         Stream.of(words).skip(1).map(Arg::named).forEach(args::add);
         this.argsInOrder = List.copyOf(args);
     }
@@ -204,13 +205,12 @@ public enum CallType {
      * with the unpatched kernel ({@code Compatibility}) then limits its result.
      */
     public boolean invisible() {
-        // A rule's judge is the function that checks a call's result. Rules derived from INVISIBLE share its judge.
-        return rule.judge() == Rule.INVISIBLE.judge();
+        return rule.isInvisible();
     }
 
     /** Whether the specification lets the call return an error wherever it is made. */
     public boolean mayReturnError() {
-        return invisible() || rule.judge() == Rule.ANY_RESULT || has(CallFlag.FILLS);
+        return invisible() || rule.acceptsAnyResult() || has(CallFlag.FILLS);
     }
 
     /**
@@ -219,7 +219,7 @@ public enum CallType {
      */
     public boolean access() {
         boolean touchesMemory = this == READ || this == COREDUMP || byGuest() || takes(Arg.GRANULE);
-        return touchesMemory && rule.effect() == Rule.NO_EFFECT;
+        return touchesMemory && rule.hasNoFixedEffect();
     }
 
     /** Whether the call is an access that reports a granule's data or its tag, as {@code field} says. */

@@ -6,13 +6,13 @@ import java.util.Map;
 /** The names of Linux's error numbers on arm64. */
 public final class Errno {
     /** The names of the error numbers from 1 on. */
-    private static final List<String> FIRST = List.of(("EPERM ENOENT ESRCH EINTR EIO ENXIO E2BIG ENOEXEC EBADF ECHILD"
+    private static final List<String> CONSECUTIVE_NAMES = List.of(("EPERM ENOENT ESRCH EINTR EIO ENXIO E2BIG ENOEXEC EBADF ECHILD"
                     + " EAGAIN ENOMEM EACCES EFAULT ENOTBLK EBUSY EEXIST EXDEV ENODEV ENOTDIR EISDIR EINVAL ENFILE"
                     + " EMFILE ENOTTY ETXTBSY EFBIG ENOSPC ESPIPE EROFS EMLINK EPIPE EDOM ERANGE EDEADLK ENAMETOOLONG"
                     + " ENOLCK ENOSYS ENOTEMPTY ELOOP")
             .split(" "));
 
-    private static final Map<Long, String> LATER = Map.ofEntries(
+    private static final Map<Long, String> HIGHER_NAMES = Map.ofEntries(
             Map.entry(61L, "ENODATA"),
             Map.entry(75L, "EOVERFLOW"),
             Map.entry(95L, "EOPNOTSUPP"),
@@ -29,23 +29,23 @@ public final class Errno {
 
     /** The names of the numbers from 1 on, as far as they have no gap. */
     public static List<String> common() {
-        return FIRST;
+        return CONSECUTIVE_NAMES;
     }
 
     /** The result of a system call: {@code ENOMEM} for -12, and the number for one that is no known error. */
     public static String text(long result) {
-        return result < 0 && result >= -FIRST.size()
-                ? FIRST.get((int) -result - 1)
-                : LATER.getOrDefault(-result, Long.toString(result));
+        return result < 0 && result >= -CONSECUTIVE_NAMES.size()
+                ? CONSECUTIVE_NAMES.get((int) -result - 1)
+                : HIGHER_NAMES.getOrDefault(-result, Long.toString(result));
     }
 
     /** The inverse of {@link #text}, for one of the {@link #common} names. */
     public static long result(String name) {
-        return -1L - FIRST.indexOf(name);
+        return -1L - CONSECUTIVE_NAMES.indexOf(name);
     }
 
     /** Whether {@link #text} gives this name to an error. */
     public static boolean isName(String name) {
-        return FIRST.contains(name) || LATER.containsValue(name);
+        return CONSECUTIVE_NAMES.contains(name) || HIGHER_NAMES.containsValue(name);
     }
 }

@@ -28,20 +28,20 @@ public final class Errors {
 
     /** The name of the error with which a call must fail in this state, or null. */
     private static @Nullable String documentedError(Memory memory, Call call) {
-        Vma first = memory.vma(call.mm(), call.va());
+        Vma firstVma = memory.vma(call.mm(), call.va());
         return switch (call.type()) {
             case MMAP -> errorIf(mapsDiskFileWithMte(memory, call), "EINVAL");
-            case MPROTECT -> first.mapped() ? errorIf(call.has(Arg.MTE) && memory.onDisk(first), "EINVAL") : "ENOMEM";
-            case MLOCK, MUNLOCK -> errorIf(!first.mapped() && !memory.hugetlb(), "ENOMEM");
-            case MREMAP -> call.get(Arg.TO) == call.va() && !memory.hugetlb() ? growthError(memory, call, first) : null;
-            case DONTNEED -> errorIf(first.has(Flag.LOCKED), "EINVAL");
-            case FREE -> errorIf(first.has(Flag.LOCKED) || first.fileBacked(), "EINVAL");
-            case WIPEONFORK -> errorIf(first.fileBacked(), "EINVAL");
-            case GUARD_INSTALL -> errorIf(first.has(Flag.LOCKED), "EINVAL");
-            case REMOVE -> memory.hugetlb() ? null : removalError(first);
+            case MPROTECT -> firstVma.mapped() ? errorIf(call.has(Arg.MTE) && memory.onDisk(firstVma), "EINVAL") : "ENOMEM";
+            case MLOCK, MUNLOCK -> errorIf(!firstVma.mapped() && !memory.hugetlb(), "ENOMEM");
+            case MREMAP -> call.get(Arg.TO) == call.va() && !memory.hugetlb() ? growthError(memory, call, firstVma) : null;
+            case DONTNEED -> errorIf(firstVma.has(Flag.LOCKED), "EINVAL");
+            case FREE -> errorIf(firstVma.has(Flag.LOCKED) || firstVma.fileBacked(), "EINVAL");
+            case WIPEONFORK -> errorIf(firstVma.fileBacked(), "EINVAL");
+            case GUARD_INSTALL -> errorIf(firstVma.has(Flag.LOCKED), "EINVAL");
+            case REMOVE -> memory.hugetlb() ? null : removalError(firstVma);
             case TRUNCATE -> errorIf(memory.setup().has(Arg.SEALED) && !memory.hugetlb(), "EPERM");
             case UFFD_REGISTER ->
-                errorIf(call.is(Arg.MODE, "minor") && first.anonymous() && !memory.hugetlb(), "EINVAL");
+                errorIf(call.is(Arg.MODE, "minor") && firstVma.anonymous() && !memory.hugetlb(), "EINVAL");
             default -> null;
         };
     }
@@ -59,19 +59,19 @@ public final class Errors {
     }
 
     /** The error of an mremap(2) that grows without {@code MREMAP_MAYMOVE}. */
-    private static @Nullable String growthError(Memory memory, Call call, Vma first) {
+    private static @Nullable String growthError(Memory memory, Call call, Vma firstVma) {
         if (!call.has(Arg.GROW) || call.len() > 1) {
             return null;
         }
-        return first.mapped() ? errorIf(memory.vma(call.mm(), call.va() + 1).mapped(), "ENOMEM") : "EFAULT";
+        return firstVma.mapped() ? errorIf(memory.vma(call.mm(), call.va() + 1).mapped(), "ENOMEM") : "EFAULT";
     }
 
     /** The error of {@code MADV_REMOVE}. */
-    private static @Nullable String removalError(Vma first) {
-        if (first.has(Flag.LOCKED) || first.anonymous()) {
+    private static @Nullable String removalError(Vma firstVma) {
+        if (firstVma.has(Flag.LOCKED) || firstVma.anonymous()) {
             return "EINVAL";
         }
-        return errorIf(first.fileBacked() && !first.shared(), "EACCES");
+        return errorIf(firstVma.fileBacked() && !firstVma.shared(), "EACCES");
     }
 
     private static @Nullable String errorIf(boolean refused, String error) {

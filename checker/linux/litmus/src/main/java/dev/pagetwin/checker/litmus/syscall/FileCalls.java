@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus.syscall;
 
+import dev.pagetwin.checker.litmus.syscall.page.Value;
 import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
@@ -10,10 +11,8 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * The {@link Rule}s of the calls on the one file that a test program has: read, write, hole punching and truncation.
- * {@code Rule.changing(precondition, effect)} specifies a call that changes memory, and
- * {@code Rule.observing(precondition, judge)} a call whose result is checked. {@code limitedTo} excludes calls that we
- * cannot predict. Dropping a page resets its data and its tags. Writing or zeroing bytes leaves the tags alone.
+ * The {@link Rule}s of the calls on the one file that a test program has: read, write, hole punching and
+ * truncation. Dropping a page resets its data and its tags. Writing or zeroing bytes leaves the tags alone.
  */
 final class FileCalls {
     /**
@@ -24,15 +23,10 @@ final class FileCalls {
             Rule.ALWAYS, (memory, call) -> discardFrom(memory, call, call.len(), page -> afterPunch(memory, page)));
 
     /**
-     * Truncates the file and grows it again. That also drops the copies in private mappings ({@code shmem_setattr}).
+     * Truncates the file and grows it again. That also drops the copies in private mappings ({@code
+     * shmem_setattr}).
      */
-    static final Rule TRUNCATE = Rule.changing(
-            (memory, call) -> !memory.setup().has(Arg.SEALED) && !(memory.hugetlb() && call.has(Arg.GRANULE)),
-            (memory, call) -> discardFrom(
-                    memory,
-                    call,
-                    memory.pages() - call.get(Arg.OFF),
-                    page -> memory.hugetlb() ? afterPunch(memory, page) : page.zapped()));
+    static final Rule TRUNCATE = Rule.changing(FileCalls::canTruncate, FileCalls::truncate);
 
     /** {@code MADV_REMOVE}: punches out the pages that a range maps. */
     static final Rule REMOVE = Rule.changing(
@@ -51,14 +45,21 @@ final class FileCalls {
                     read(memory, call, new Observation(seen.result(), seen.pages(), /* mayFail= */ true)));
 
     /** A write to the file changes its data, and no tag. */
-    static final Rule WRITE = Rule.observing(
-                    Rule::notHugetlb,
-                    (memory, call, seen) -> succeeded(call, seen)
-                            ? memory.writeFile(call.get(Arg.OFF), /* len= */ 1, Writes.change(call, /* i= */ 0))
-                            : memory)
-            .limitedTo(FileCalls::ioIsPossible);
+    static final Rule WRITE = Rule.observing(Rule::notHugetlb, FileCalls::write).limitedTo(FileCalls::ioIsPossible);
 
     private FileCalls() {}
+
+    /** Linux truncates neither a sealed memfd, nor a hugetlb file in the middle of a page. */
+    private static boolean canTruncate(Memory memory, Call call) {
+        boolean cutsHugetlbPage = memory.hugetlb() && call.has(Arg.GRANULE);
+        return !memory.setup().has(Arg.SEALED) && !cutsHugetlbPage;
+    }
+
+    private static Memory truncate(Memory memory, Call call) {
+        int pagesToEnd = memory.pages() - call.get(Arg.OFF);
+        return discardFrom(
+                memory, call, pagesToEnd, page -> memory.hugetlb() ? afterPunch(memory, page) : page.zapped());
+    }
 
     /**
      * Only a file on disk supports unbuffered I/O. Unbuffered I/O is not combined with injected failures, since a
@@ -66,8 +67,7 @@ final class FileCalls {
      */
     private static boolean ioIsPossible(Memory memory, Call call) {
         boolean isBuffered = !call.has(Arg.IO);
-        boolean isOnDisk = memory.setup().has(Arg.FILE);
-        return isBuffered || (isOnDisk && Rule.noInjection(memory, call));
+        return isBuffered || (memory.hasDiskFile() && Rule.noInjection(memory, call));
     }
 
     /**
@@ -99,10 +99,8 @@ final class FileCalls {
      * hugetlbfs may drop even a private copy, if it gets the VMA's lock ({@code hugetlb_vmdelete_list}).
      */
     private static Page afterPunch(Memory memory, Page page) {
-        boolean isCertainlyCopy =
-                !Sets.any(page.values(), value -> value.anon() == null || Content.ZERO.equals(value.anon()));
+        boolean isCertainlyCopy = !Sets.any(page.values(), Value::hasNoPrivateData);
         boolean survives = isCertainlyCopy && !memory.hugetlb();
-        // page.or(values) adds to the values that the page may have.
         Page after = survives ? page : page.or(page.zapped().values());
         return after.with(Flag.PINNED, false);
     }
@@ -130,15 +128,22 @@ final class FileCalls {
         }
         int offset = call.get(Arg.OFF);
         Set<Content> matching = Reads.requireMatching(
-                memory.file(offset), call, 0, Field.DATA, seen.pages().get(0).content());
+                memory.file(offset), call, /* i= */ 0, Field.DATA, seen.pages().get(0).content());
         return memory.withFile(offset, /* len= */ 1, old -> matching);
+    }
+
+    private static Memory write(Memory memory, Call call, Observation seen) throws Violation {
+        if (!succeeded(call, seen)) {
+            return memory;
+        }
+        return memory.writeFile(call.get(Arg.OFF), /* len= */ 1, Writes.change(call, /* i= */ 0));
     }
 
     /** Whether the access has succeeded. Throws if it has failed although it was not allowed to. */
     private static boolean succeeded(Call call, Observation seen) throws Violation {
         Fault fault = seen.pages().get(0).fault();
         if (fault != Fault.NONE && !seen.mayFail()) {
-            throw Violation.fault(call, 0, fault, Fault.NONE);
+            throw Violation.fault(call, /* page= */ 0, fault, Fault.NONE);
         }
         return fault == Fault.NONE;
     }

@@ -13,7 +13,8 @@ final class KvmGuests {
     static final Rule WRITE = Writes.STORE.limitedTo(KvmGuests::setupAllowsGuest);
 
     /**
-     * {@code KVM_ARM_MTE_COPY_TAGS} to the guest. The dirty log would miss that, so it is refused while there is one.
+     * {@code KVM_ARM_MTE_COPY_TAGS} to the guest. KVM refuses it while dirty logging is on, since the log would
+     * miss the write.
      */
     static final Rule POKE = Rule.observing(Rule.ALWAYS, KvmGuests::poke).limitedTo(KvmGuests::setupAllowsGuest);
 
@@ -49,6 +50,6 @@ final class KvmGuests {
      * A guest cannot use a range at address 0. KVM also refuses a memory slot on a disk file, which cannot have tags.
      */
     private static boolean setupAllowsGuest(Memory memory, Call call) {
-        return !memory.setup().has(Arg.LOW) && !memory.setup().has(Arg.FILE);
+        return !memory.setup().has(Arg.LOW) && !memory.hasDiskFile();
     }
 }

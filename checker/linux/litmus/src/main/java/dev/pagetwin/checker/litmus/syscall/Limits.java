@@ -9,16 +9,10 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The restrictions of the executor, the program that makes a test's calls on a real kernel: which settings go together,
- * and which calls may race or be killed. None of this is a rule of Linux. The restrictions of single calls are in
- * {@link Rule#limit}.
+ * The restrictions on which settings of a test program go together, and on the arguments of all calls. They come
+ * from the executor, the program that makes a test's calls on a real kernel, and are no rules of Linux.
  *
- * <p>A call is <em>defined</em> if the specification says what it does in the current state. An <em>unchecked</em>
- * program may also make most undefined calls. A <em>step</em> is one call together with any calls that race with it in
- * a second thread. A call is <em>killed</em> if its process gets SIGKILL during it.
- *
- * <p>The <em>setup</em> is a program's line of settings. {@code call.has(arg)} is true if an argument differs from its
- * default.
+ * <p>{@link RaceLimits} has the restrictions on races, and {@link Rule#limit} those on a single type of call.
  */
 public final class Limits {
     /** The most pages of a test range at address 0. With 64K pages, more would reach the executor's own code. */
@@ -28,71 +22,10 @@ public final class Limits {
     private static final int MIN_ORIGIN = 31;
 
     /**
-     * Calls that never take part in a race and are never killed. Even an unchecked program makes them only where they
-     * are defined.
+     * Even with {@code unchecked=yes}, a program makes these calls only where the specification defines them.
+     * The same holds for {@link RaceLimits#NEVER_RACED_OR_KILLED}.
      */
-    private static final Set<CallType> UNDISTURBED = EnumSet.of(
-            COREDUMP,
-            PTRACE_PEEK_RANGE,
-            PTRACE_POKE_RANGE,
-            GUEST_PEEK_RANGE,
-            GUEST_POKE_RANGE,
-            MUNMAP_ALL,
-            MTE_STATE,
-            MTE_ACCESS,
-            MTE_POINTER,
-            GUEST_REFUSAL,
-            MTE_REFUSAL,
-            HIBERNATE);
-
-    /** Calls besides {@link #UNDISTURBED} that even an unchecked program makes only where they are defined. */
-    private static final Set<CallType> ALWAYS_CHECKED = EnumSet.of(SETUP, DMA, FORK, SPLIT);
-
-    /** Calls besides {@link #UNDISTURBED} that are never raced. */
-    private static final Set<CallType> NO_RACE = EnumSet.of(GUEST_POKE, UFFD_PROTECTED);
-
-    /**
-     * Calls besides {@link #UNDISTURBED} that are never killed: they would leave a helper process or a setting behind,
-     * or lose their result.
-     */
-    private static final Set<CallType> UNKILLABLE = EnumSet.of(
-            PTRACE_PEEK,
-            PTRACE_POKE,
-            FORK,
-            KSM,
-            KSWAPD,
-            DIRECT_RECLAIM,
-            MEMORY_HOG,
-            THP,
-            ZSWAP,
-            TUNE,
-            FORK_IDLE,
-            NUMA_SCAN);
-
-    /**
-     * Calls that may be killed, since no other process can notice how far they got. The same holds for every call that
-     * is {@link CallType#invisible}.
-     */
-    private static final Set<CallType> KILLABLE =
-            EnumSet.of(READ, PIN, MMAP, MUNMAP, MPROTECT, MREMAP, MLOCK, DONTNEED, FREE, GUARD_INSTALL, UFFD_MOVE);
-
-    /** Calls that change a global setting, and so cannot race with themselves. */
-    private static final Set<CallType> NOT_REENTRANT = EnumSet.of(SWAPOFF, THP, ZSWAP, NUMA_SCAN);
-
-    /** Groups of calls that share a resource, so that no two of a group can race. */
-    private static final List<Set<CallType>> SHARING_A_RESOURCE = List.of(
-            // The io_uring.
-            EnumSet.of(PIN, DMA, UNPIN),
-            // The pipe.
-            EnumSet.of(VMSPLICE, VMSPLICE_CLOSE),
-            // ksmd.
-            EnumSet.of(KSM, TUNE),
-            // The watermarks.
-            EnumSet.of(KSWAPD, DIRECT_RECLAIM, MEMORY_HOG),
-            // The end of the file, which both move.
-            EnumSet.of(TRUNCATE, FILE_WRITE),
-            // The size of the file, which a pin relies on.
-            EnumSet.of(PIN, TRUNCATE));
+    private static final Set<CallType> ONLY_WHERE_DEFINED = EnumSet.of(SETUP, DMA, FORK, SPLIT);
 
     private Limits() {}
 
@@ -101,7 +34,7 @@ public final class Limits {
         return conflict(setup) == null;
     }
 
-    /** Says why no program can have this setup; null if it is {@link #consistent}. */
+    /** Says why no program can have these settings; null if they go together. */
     public static @Nullable String conflict(Call setup) {
         if (!setup.has(Arg.UNCHECKED)) {
             for (Arg arg : List.of(Arg.HANDLER, Arg.POOL)) {
@@ -119,8 +52,8 @@ public final class Limits {
         if (setup.has(Arg.LOW) && setup.get(Arg.PAGES) > MAX_LOW_PAGES) {
             return "low=yes has room for " + MAX_LOW_PAGES + " pages, and the test has " + setup.get(Arg.PAGES);
         }
-        // These three settings need the default file, a memfd. And low=yes excludes two other settings.
-        String clashWithFile = firstClash(setup, Arg.FILE, List.of(Arg.HUGETLB, Arg.ORIGIN, Arg.SEALED));
+        List<Arg> needingMemfd = List.of(Arg.HUGETLB, Arg.ORIGIN, Arg.SEALED);
+        String clashWithFile = firstClash(setup, Arg.FILE, needingMemfd);
         return clashWithFile != null ? clashWithFile : firstClash(setup, Arg.LOW, List.of(Arg.BELOW, Arg.HUGETLB));
     }
 
@@ -165,69 +98,11 @@ public final class Limits {
                 && call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES;
     }
 
-    /** Whether a call may be made although the specification does not define it. */
+    /** Whether a call may be made although the specification does not say what it does in this state. */
     static boolean allowUndefined(Memory memory, Call call) {
         return memory.unchecked()
                 && fits(memory, call)
-                && !UNDISTURBED.contains(call.type())
-                && !ALWAYS_CHECKED.contains(call.type());
-    }
-
-    /**
-     * Whether the executor can run a step under the program's setup. This matters for a step with a race or a SIGKILL.
-     * A step cannot have both.
-     */
-    static boolean allow(Memory memory, Step step) {
-        Call first = step.first();
-        if (!consistent(memory.setup())) {
-            return false;
-        }
-        if (first.has(Arg.KILL) && (step.race() || !killable(memory, first.type()))) {
-            return false;
-        }
-        if (step.race() || first.has(Arg.KILL)) {
-            for (Call call : step.calls()) {
-                // A tagged address is not possible here, because the executor has one address tag for all threads. An
-                // expected error is not possible either, because a racing call could remove its cause.
-                if (call.tagsAddress() || call.has(Arg.ERROR)) {
-                    return false;
-                }
-            }
-        }
-        List<Call> secondThread = step.calls().subList(1, step.calls().size());
-        for (Call call : secondThread) {
-            // All calls of the second thread must be in one live process, and must not race or be killed themselves.
-            boolean isInThreadsProcess = call.mm() == secondThread.get(0).mm() && memory.alive(call.mm());
-            boolean isInterrupted = call.has(Arg.RACE) || call.has(Arg.KILL);
-            if (!isInThreadsProcess || isInterrupted || !mayRace(first.type(), call.type())) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    /**
-     * Whether a call may be killed. A killed call reports nothing, so the specification cannot know how far it got.
-     * That is acceptable only if other processes cannot notice how far it got, or if the program is unchecked.
-     */
-    private static boolean killable(Memory memory, CallType type) {
-        return !UNDISTURBED.contains(type)
-                && !UNKILLABLE.contains(type)
-                && (KILLABLE.contains(type) || type.invisible() || memory.unchecked());
-    }
-
-    /** Whether a call in the first thread can race with a call in the second thread. */
-    private static boolean mayRace(CallType first, CallType second) {
-        boolean bothNeedTheVcpu = first.byGuest() && second.byGuest();
-        return second != EXIT
-                && mayRace(first)
-                && mayRace(second)
-                && !(first == second && NOT_REENTRANT.contains(first))
-                && !bothNeedTheVcpu
-                && SHARING_A_RESOURCE.stream().noneMatch(group -> group.contains(first) && group.contains(second));
-    }
-
-    private static boolean mayRace(CallType type) {
-        return !UNDISTURBED.contains(type) && !NO_RACE.contains(type);
+                && !RaceLimits.NEVER_RACED_OR_KILLED.contains(call.type())
+                && !ONLY_WHERE_DEFINED.contains(call.type());
     }
 }

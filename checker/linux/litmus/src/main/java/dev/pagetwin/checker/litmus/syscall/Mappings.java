@@ -10,28 +10,24 @@ import java.util.stream.IntStream;
 /**
  * The {@link Rule}s of the calls that create, change, move and remove VMAs: mmap, munmap, mprotect and mremap.
  *
- * <p>{@code Rule.changing(precondition, effect)} says when Linux accepts a call, and what the call does.
- * {@code limitedTo} then excludes some calls that Linux accepts. Either this specification cannot predict their result,
- * or the executor (the program that makes the calls on a real kernel) cannot make them.
+ * <p>Some calls that Linux accepts are left undefined. Either this specification cannot predict their result, or
+ * the executor (the program that makes the calls on a real kernel) cannot make them.
  */
 final class Mappings {
     /** mmap with {@code MAP_FIXED} ({@code mmap_region}). */
-    static final Rule MMAP = Rule.changing(Mappings::mappable, Mappings::map).limitedTo(Mappings::canPredictMmap);
+    static final Rule MMAP = Rule.changing(Mappings::acceptsMmap, Mappings::map).limitedTo(Mappings::canPredictMmap);
 
     /** Makes the range a hole, whatever was mapped there. */
     static final Rule MUNMAP = Rule.changing(Rule.ALWAYS, Rule.eachPage(page -> Page.HOLE));
 
     /** {@code PROT_MTE} can be added but not removed ({@code mprotect_fixup}). */
-    static final Rule MPROTECT = Rule.changing(
-            (memory, call) ->
-                    memory.all(call.range(), vma -> vma.mapped() && !(call.has(Arg.MTE) && memory.onDisk(vma))),
-            (memory, call) -> memory.update(call.range(), page -> new Page(protect(page.vma(), call), page.values())));
+    static final Rule MPROTECT = Rule.changing(Mappings::acceptsMprotect, Mappings::mprotect);
 
     /**
      * Moves pages with their data and tags, or grows or shrinks in place ({@code move_vma}, {@code move_page_tables}).
      */
     static final Rule MREMAP =
-            Rule.changing(Mappings::remappable, Mappings::remap).limitedTo(Mappings::canPredictMremap);
+            Rule.changing(Mappings::acceptsMremap, Mappings::remap).limitedTo(Mappings::canPredictMremap);
 
     /** Unmaps everything. The result is what {@code VmLck} and {@code HugetlbPages} still count. */
     static final Rule MUNMAP_ALL = Rule.changing(
@@ -44,29 +40,25 @@ final class Mappings {
      */
     static final Rule MREMAP_FAR = Rule.changing(Rule.ALWAYS, Rule.NO_EFFECT)
             .limitedTo(Rule::noInjection)
-            .limitedTo((memory, call) -> memory.all(
-                    new Range(call.mm(), call.va(), memory.pages() - call.va()),
-                    vma -> vma.mapped() && !vma.registered()));
+            .limitedTo(Mappings::isMappedToEndWithoutUffd);
 
     private Mappings() {}
 
     /** Linux refuses {@code PROT_MTE} for a file on disk, and {@code MAP_DROPPABLE} for hugetlb. */
-    private static boolean mappable(Memory memory, Call call) {
+    private static boolean acceptsMmap(Memory memory, Call call) {
         Vma vma = vma(call);
         return !(vma.has(Flag.MTE) && memory.onDisk(vma)) && !(vma.has(Flag.DROPPABLE) && memory.hugetlb());
     }
 
     private static boolean canPredictMmap(Memory memory, Call call) {
-        return (vma(call).fileBacked() || !call.has(Arg.OFF))
-                && (!call.has(Arg.WIDE) || call.range().end() == memory.pages())
-                && !call.has(Arg.GROWSDOWN)
-                && !call.has(Arg.BEYOND)
-                && !call.has(Arg.DEVICE);
+        boolean isAnonymousWithOffset = !vma(call).fileBacked() && call.has(Arg.OFF);
+        boolean isWideFromInsideRange = call.has(Arg.WIDE) && call.range().end() != memory.pages();
+        boolean hasUnspecifiedFlag = call.has(Arg.GROWSDOWN) || call.has(Arg.BEYOND) || call.has(Arg.DEVICE);
+        return !isAnonymousWithOffset && !isWideFromInsideRange && !hasUnspecifiedFlag;
     }
 
     private static Memory map(Memory memory, Call call) {
         Vma first = vma(call).with(Flag.HUGETLB, memory.hugetlb());
-        // advanced(i) gives the VMA's attributes i pages further on, where the file offset is higher.
         return memory.set(call.range(), i -> Page.fresh(first.advanced(i)));
     }
 
@@ -86,6 +78,15 @@ final class Mappings {
                 .with(Flag.WIPEONFORK, droppable);
     }
 
+    /** The range must have no hole, and a file on disk cannot get {@code PROT_MTE}. */
+    private static boolean acceptsMprotect(Memory memory, Call call) {
+        return memory.all(call.range(), vma -> vma.mapped() && !(call.has(Arg.MTE) && memory.onDisk(vma)));
+    }
+
+    private static Memory mprotect(Memory memory, Call call) {
+        return memory.update(call.range(), page -> new Page(protect(page.vma(), call), page.values()));
+    }
+
     /** Applies a call's {@code prot=} and {@code mte=} to a VMA. */
     private static Vma protect(Vma vma, Call call) {
         return vma.with(Flag.READ, !call.is(Arg.PROT, "none"))
@@ -95,11 +96,10 @@ final class Mappings {
     }
 
     /** Whether Linux accepts an mremap. The source must lie in one VMA. */
-    private static boolean remappable(Memory memory, Call call) {
+    private static boolean acceptsMremap(Memory memory, Call call) {
         Vma first = memory.vma(call.mm(), call.va());
-        // advanced(0) drops the flags that belong to a PTE and not to its VMA.
         boolean isOneVma = IntStream.range(0, call.len())
-                .allMatch(i -> memory.vma(call.mm(), call.va() + i).advanced(0).equals(first.advanced(i)));
+                .allMatch(i -> memory.vma(call.mm(), call.va() + i).withoutPteFlags().equals(first.advanced(i)));
         if (!first.mapped() || !isOneVma) {
             return false;
         }
@@ -111,7 +111,7 @@ final class Mappings {
         if ((grows || keepsSource) && (memory.hugetlb() || call.has(Arg.SHRINK))) {
             return false;
         }
-        if (call.has(Arg.SHRINK) || !inPlace(call)) {
+        if (call.has(Arg.SHRINK) || !isInPlace(call)) {
             return true;
         }
         // In place and without shrinking, the call must grow the VMA into a hole.
@@ -131,28 +131,28 @@ final class Mappings {
             return false;
         }
         // It also goes wrong if the failed move has already unmapped the end of its source.
-        if (call.has(Arg.SHRINK) && call.has(Arg.FAIL_NTH) && !inPlace(call)) {
+        if (call.has(Arg.SHRINK) && call.has(Arg.FAIL_NTH) && !isInPlace(call)) {
             return false;
         }
         // MREMAP_DONTUNMAP unlocks the whole source VMA. We cannot tell whether the kernel has merged a locked
         // neighbour into that VMA.
-        if (call.has(Arg.DONTUNMAP) && first.has(Flag.LOCKED) && !hasNoLockedNeighbour(memory, call)) {
+        if (call.has(Arg.DONTUNMAP) && first.has(Flag.LOCKED) && hasLockedNeighbour(memory, call)) {
             return false;
         }
         // If source and destination overlap, the executor needs two system calls, by way of a free address.
-        boolean needsTwoMoves = !inPlace(call) && call.range().overlaps(call.destination());
+        boolean needsTwoMoves = !isInPlace(call) && call.range().overlaps(call.destination());
         boolean isPlainMove = !call.has(Arg.GROW) && !call.has(Arg.DONTUNMAP) && !call.has(Arg.FAIL_NTH);
         return !needsTwoMoves || isPlainMove;
     }
 
-    private static boolean hasNoLockedNeighbour(Memory memory, Call call) {
+    private static boolean hasLockedNeighbour(Memory memory, Call call) {
         return IntStream.of(call.va() - 1, call.range().end())
-                .noneMatch(va -> va >= 0
+                .anyMatch(va -> va >= 0
                         && va < memory.pages()
                         && memory.vma(call.mm(), va).has(Flag.LOCKED));
     }
 
-    private static boolean inPlace(Call call) {
+    private static boolean isInPlace(Call call) {
         return call.get(Arg.TO) == call.va();
     }
 
@@ -161,15 +161,20 @@ final class Mappings {
         // Page i of the result is the old page i, or a new page where the range has grown.
         IntFunction<Page> source =
                 i -> i < call.len() ? memory.page(call.range().page(i)) : Page.fresh(first.advanced(i));
-        if (inPlace(call)) {
+        if (isInPlace(call)) {
             return memory.set(call.range(), i -> Page.HOLE).set(call.destination(), source);
         }
         // Empty or unmap the source. The moved pages lose their userfaultfd registration.
         return memory.update(
                         call.range(),
                         page -> call.has(Arg.DONTUNMAP)
-                                ? Page.fresh(page.vma().advanced(0).with(Flag.LOCKED, false))
+                                ? Page.fresh(page.vma().withoutPteFlags().with(Flag.LOCKED, false))
                                 : Page.HOLE)
                 .set(call.destination(), i -> source.apply(i).unregistered());
+    }
+
+    private static boolean isMappedToEndWithoutUffd(Memory memory, Call call) {
+        Range toEnd = new Range(call.mm(), call.va(), memory.pages() - call.va());
+        return memory.all(toEnd, vma -> vma.mapped() && !vma.registered());
     }
 }

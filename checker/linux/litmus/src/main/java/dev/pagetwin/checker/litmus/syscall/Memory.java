@@ -88,7 +88,6 @@ public final class Memory {
     /** Everything that a page of a process may hold now, whether or not its VMA lets the process see it. */
     public Set<Content> contents(int mm, int va) {
         Page page = processes.get(mm).get(va);
-        // now() adds the values that the page may have taken on by itself, such as zeros after MADV_FREE.
         return Sets.flatMap(page.now(), value -> contents(page.vma(), value));
     }
 
@@ -104,16 +103,18 @@ public final class Memory {
      */
     public boolean defines(Call call) {
         Rule rule = call.rule();
-        // The call must stay within the general limits of a program, and meet both conditions of its own rule.
         return Limits.fits(this, call)
                 && rule.precondition().test(this, call)
                 && rule.limit().test(this, call);
     }
 
-    /** Whether a VMA maps the file, and that file is on a disk rather than a memfd. */
     boolean onDisk(Vma vma) {
-        // has() is true if an argument differs from its default, and the default file is a memfd.
-        return vma.fileBacked() && setup.has(Arg.FILE);
+        return vma.fileBacked() && hasDiskFile();
+    }
+
+    /** Whether the program's file is on a disk. By default it is a memfd. */
+    boolean hasDiskFile() {
+        return setup.has(Arg.FILE);
     }
 
     /** The first page of a range. */
@@ -180,7 +181,6 @@ public final class Memory {
      * write, since it may have got its own copy of the page by now. So the old contents stay possible for it.
      */
     Memory writeFile(int offset, int len, UnaryOperator<Content> change) {
-        // page.or(values) adds possible values to a page.
         Memory withPossibleCopies =
                 updateMappers(offset, len, page -> page.vma().shared() ? page : page.or(valuesIfCopied(page)));
         return withPossibleCopies.withFile(offset, len, contents -> Sets.map(contents, change));
@@ -188,11 +188,12 @@ public final class Memory {
 
     /** The values that a page would have if it had been copied from the file now. */
     private Set<Value> valuesIfCopied(Page page) {
-        return Sets.flatMap(
-                page.values(),
-                value -> Sets.map(
-                        contents(page.vma(), value),
-                        content -> new Value(content, /* lazyFree= */ false, value.writeProtected())));
+        return Sets.flatMap(page.values(), value -> privateCopies(page.vma(), value));
+    }
+
+    private Set<Value> privateCopies(Vma vma, Value value) {
+        return Sets.map(
+                contents(vma, value), content -> new Value(content, /* lazyFree= */ false, value.writeProtected()));
     }
 
     /** Whether two states have the same processes, each with the same VMAs. */

@@ -6,14 +6,7 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 /** The {@link Rule}s of mlock, munlock and the count of locked pages ({@code mlock_fixup}). */
 final class MemoryLocks {
     /** Sets the flag first and then faults pages in, so the range is locked even if that fails. */
-    static final Rule MLOCK = new Rule(
-            Rule.every(Vma::mapped),
-            Rule.ALWAYS,
-            (memory, call, seen) -> seen.mayFail() || !populates(memory, call) ? memory : Rule.returns(0, memory, seen),
-            (memory, call) -> memory.update(
-                    call.range(),
-                    page -> page.with(
-                            Flag.LOCKED, !memory.hugetlb() && !page.vma().has(Flag.DROPPABLE))));
+    static final Rule MLOCK = new Rule(Rule.every(Vma::mapped), Rule.ALWAYS, MemoryLocks::judgeMlock, MemoryLocks::lock);
 
     /** Clears {@code VM_LOCKED}. */
     static final Rule MUNLOCK =
@@ -32,8 +25,19 @@ final class MemoryLocks {
 
     private MemoryLocks() {}
 
+    private static Memory judgeMlock(Memory memory, Call call, Observation seen) throws Violation {
+        boolean mustSucceed = !seen.mayFail() && canFaultIn(memory, call);
+        return mustSucceed ? Rule.returns(0, memory, seen) : memory;
+    }
+
+    /** Linux does not set {@code VM_LOCKED} on hugetlb and droppable VMAs. */
+    private static Memory lock(Memory memory, Call call) {
+        return memory.update(
+                call.range(), page -> page.with(Flag.LOCKED, !memory.hugetlb() && !page.vma().has(Flag.DROPPABLE)));
+    }
+
     /** Whether every page of the range can be faulted in, so that mlock must return 0. */
-    private static boolean populates(Memory memory, Call call) {
+    private static boolean canFaultIn(Memory memory, Call call) {
         return memory.all(call.range(), vma -> vma.permits(Flag.READ) && !vma.registered());
     }
 }

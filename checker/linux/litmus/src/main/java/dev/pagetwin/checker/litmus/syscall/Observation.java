@@ -35,23 +35,23 @@ public record Observation(long result, List<Access> pages, boolean mayFail) {
         this(result, pages, /* mayFail= */ false);
     }
 
-    /** The first result, fault, datum or tag that differs, with that of {@code was} as the allowed value; or null. */
-    public static @Nullable Mismatch firstDifference(Observation was, Observation now) {
-        if (was.result() != now.result()) {
-            return new Mismatch(Kind.WRONG_RESULT, 0, 0, now.result(), List.of(was.result()));
+    /** The first result, fault, data byte or tag in which two observations differ; null if they agree. */
+    public static @Nullable Mismatch firstDifference(Observation expected, Observation found) {
+        if (expected.result() != found.result()) {
+            return new Mismatch(Kind.WRONG_RESULT, /* page= */ 0, /* granule= */ 0, found.result(), List.of(expected.result()));
         }
-        for (int page = 0; page < Math.min(was.pages().size(), now.pages().size()); page++) {
-            Access old = was.pages().get(page);
-            Access access = now.pages().get(page);
-            if (old.fault() != access.fault()) {
-                long fault = old.fault().ordinal();
-                return new Mismatch(Kind.WRONG_FAULT, page, 0, access.fault().ordinal(), List.of(fault));
+        for (int page = 0; page < Math.min(expected.pages().size(), found.pages().size()); page++) {
+            Access expectedAccess = expected.pages().get(page);
+            Access access = found.pages().get(page);
+            if (expectedAccess.fault() != access.fault()) {
+                long fault = expectedAccess.fault().ordinal();
+                return new Mismatch(Kind.WRONG_FAULT, page, /* granule= */ 0, access.fault().ordinal(), List.of(fault));
             }
             for (Field field : Field.values()) {
-                int granule = old.content().mismatch(access.content(), field, 0, Content.GRANULES);
+                int granule = expectedAccess.content().mismatch(access.content(), field, 0, Content.GRANULES);
                 if (granule >= 0) {
                     Kind kind = field == Field.DATA ? Kind.WRONG_DATA : Kind.WRONG_TAGS;
-                    long value = old.content().get(field, granule);
+                    long value = expectedAccess.content().get(field, granule);
                     return new Mismatch(kind, page, granule, access.content().get(field, granule), List.of(value));
                 }
             }

@@ -12,10 +12,10 @@ import java.util.function.UnaryOperator;
 final class Pins {
     /** Dirties a page and pins it for writing. A process has one pin; an earlier one ends. */
     static final Rule PIN = Rule.changing(
-                    Pins::pinnable,
+                    Pins::acceptsPin,
                     (memory, call) -> write(unpin(memory, call), call, content -> content)
                             .update(call.range(), page -> page.with(Flag.PINNED, true)))
-            .limitedTo(Pins::pinLimit);
+            .limitedTo(Pins::canPredictPin);
 
     /** Writes through the pin, not through the page tables. */
     static final Rule DMA = Rule.changing(
@@ -28,12 +28,12 @@ final class Pins {
 
     private Pins() {}
 
-    private static boolean pinnable(Memory memory, Call call) {
+    private static boolean acceptsPin(Memory memory, Call call) {
         Vma vma = memory.vma(call.mm(), call.va());
         return vma.permits(Flag.WRITE) && !memory.onDisk(vma);
     }
 
-    private static boolean pinLimit(Memory memory, Call call) {
+    private static boolean canPredictPin(Memory memory, Call call) {
         Vma vma = memory.vma(call.mm(), call.va());
         // io_uring takes address 0 for no buffer.
         boolean nullPointer = memory.setup().has(Arg.LOW) && call.va() == 0;

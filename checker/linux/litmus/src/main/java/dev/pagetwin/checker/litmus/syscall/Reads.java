@@ -21,10 +21,10 @@ import java.util.stream.Collectors;
  */
 final class Reads {
     /** Reads the data and tags of whole pages. */
-    static final Rule READ = Rule.observing(Rule.ALWAYS, reading(Field.DATA, Field.TAG));
+    static final Rule READ = Rule.observing(Rule.ALWAYS, judgeReadOf(Field.DATA, Field.TAG));
 
     /** A load instruction, or {@code process_vm_readv}. */
-    static final Rule LOAD = Rule.observing(Rule.ALWAYS, reading(Field.DATA));
+    static final Rule LOAD = Rule.observing(Rule.ALWAYS, judgeReadOf(Field.DATA));
 
     /** A read through {@code /proc/self/mem} ({@code __access_remote_vm}). */
     static final Rule MEM_READ = LOAD.limitedTo(Rule.every(vma -> vma.permits(Flag.READ)));
@@ -33,10 +33,10 @@ final class Reads {
     static final Rule DIRECT_WRITE = LOAD.limitedTo(Rule::noInjection);
 
     /** A tag load instruction. */
-    static final Rule LDG = Rule.observing(Rule.ALWAYS, reading(Field.TAG));
+    static final Rule LDG = Rule.observing(Rule.ALWAYS, judgeReadOf(Field.TAG));
 
     /** {@code PTRACE_PEEKMTETAGS} ({@code __access_remote_tags}). */
-    static final Rule PTRACE_PEEK = Rule.observing(Rule.every(Reads::showsTags), reading(Field.TAG));
+    static final Rule PTRACE_PEEK = Rule.observing(Rule.every(Reads::showsTags), judgeReadOf(Field.TAG));
 
     /**
      * A load through a tagged pointer, with synchronous tag checks. It is not combined with injected failures, since
@@ -53,7 +53,7 @@ final class Reads {
     }
 
     /** Judges a read of these fields on each page of the call. */
-    private static Rule.Judge reading(Field... fields) {
+    private static Rule.Judge judgeReadOf(Field... fields) {
         return (before, call, seen) -> {
             Memory memory = before;
             for (int i = 0; i < call.len(); i++) {
@@ -70,10 +70,9 @@ final class Reads {
         Range pageRange = call.range().page(i);
         Set<Content> possible = memory.contents(pageRange.mm(), pageRange.va());
         Set<Content> matching = possible;
+        boolean seesTags = memory.page(pageRange).vma().has(Flag.MTE) || call.type().byGuest();
         for (Field field : fields) {
-            if (field == Field.TAG
-                    && !memory.page(pageRange).vma().has(Flag.MTE)
-                    && !call.type().byGuest()) {
+            if (field == Field.TAG && !seesTags) {
                 // Without PROT_MTE every tag must read as 0. The call below checks that. Its result is dropped, because
                 // the read tells nothing about the page's real tags.
                 requireMatching(Set.of(Content.ZERO), call, i, field, seen);
@@ -107,21 +106,21 @@ final class Reads {
             throws Violation {
         int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
         // Gives the first granule in which a content differs from what was read, or a negative number if it agrees.
-        ToIntFunction<Content> mismatch = content -> content.mismatch(seen, field, call.get(Arg.GRANULE), count);
-        Set<Content> matching = Sets.filter(possible, content -> mismatch.applyAsInt(content) < 0);
+        ToIntFunction<Content> firstWrongGranule = content -> content.mismatch(seen, field, call.get(Arg.GRANULE), count);
+        Set<Content> matching = Sets.filter(possible, content -> firstWrongGranule.applyAsInt(content) < 0);
         if (!matching.isEmpty()) {
             return matching;
         }
         // Report the content that agrees for longest, at its first wrong granule.
-        int granule = possible.stream().mapToInt(mismatch).max().orElseThrow();
+        int granule = possible.stream().mapToInt(firstWrongGranule).max().orElseThrow();
         List<Long> allowed = possible.stream()
-                .filter(content -> mismatch.applyAsInt(content) == granule)
+                .filter(content -> firstWrongGranule.applyAsInt(content) == granule)
                 .map(content -> (long) content.get(field, granule))
                 .distinct()
                 .sorted()
                 .toList();
         int found = seen.get(field, granule);
-        String message = "page " + (call.va() + call.get(Arg.OFF) + i) + ", granule " + granule + ": read "
+        String message = "page " + (call.firstPage() + i) + ", granule " + granule + ": read "
                 + (found == Content.TORN ? "mixed bytes" : field.name().toLowerCase(Locale.ROOT) + " " + found)
                 + ", expected " + allowed.stream().map(String::valueOf).collect(Collectors.joining(" or "));
         throw new Violation(new Violation.Mismatch(kind(field, found), i, granule, found, allowed), message);

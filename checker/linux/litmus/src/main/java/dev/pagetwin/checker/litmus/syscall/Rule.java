@@ -8,13 +8,14 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * What the specification says about one type of call. It defines the call where both precondition and limit hold.
+ * What the specification says about one type of call. The rule defines a call, which means that it predicts what
+ * the call does, wherever both precondition and limit hold.
  *
- * <p>Precondition and limit read only VMAs, and only the effect changes VMAs. So the VMAs after each call are known
- * before a program runs, and a whole program can be sent to a kernel at once.
+ * <p>Precondition and limit read only VMAs, and only the effect changes VMAs. So the VMAs after each call are
+ * known before a program runs, and a whole program can be sent to a kernel at once.
  *
  * @param precondition what Linux requires; without it the call fails or does something else
- * @param limit what the executor or this specification requires, although Linux does not
+ * @param limit what this specification or the test program requires, although Linux does not
  * @param judge checks what the process observed, and applies the changes that depend on it
  * @param effect the changes that follow in any case
  */
@@ -25,14 +26,17 @@ record Rule(
         BiFunction<Memory, Call, Memory> effect) {
     static final BiPredicate<Memory, Call> ALWAYS = (memory, call) -> true;
     static final BiFunction<Memory, Call, Memory> NO_EFFECT = (memory, call) -> memory;
+    /** Accepts every result of a call that a process can notice. */
     static final Judge ANY_RESULT = (memory, call, seen) -> memory;
 
-    /** A call that may return anything, and must change no data, tag or VMA. */
-    static final Rule INVISIBLE = observing(ALWAYS, (memory, call, seen) -> memory);
+    /** Accepts every result too. This is a separate object, by which {@link #isInvisible} recognises its rules. */
+    private static final Judge ANY_RESULT_OF_INVISIBLE_CALL = (memory, call, seen) -> memory;
 
-    /** A folio split is invisible. Programs use only the orders that every kernel supports. */
-    static final Rule SPLIT = INVISIBLE.limitedTo((memory, call) ->
-            !call.has(Arg.ORDER) || call.get(Arg.ORDER) > 1 && memory.all(call.range(), Vma::anonymous));
+    /** A call that may return anything, and must change no data, tag or VMA. */
+    static final Rule INVISIBLE = observing(ALWAYS, ANY_RESULT_OF_INVISIBLE_CALL);
+
+    /** A folio split is invisible. */
+    static final Rule SPLIT = INVISIBLE.limitedTo(Rule::isSplitOrderAlwaysSupported);
 
     /** A call that the specification defines in no state. */
     static final Rule UNDEFINED = changing(ALWAYS, NO_EFFECT).limitedTo(ALWAYS.negate());
@@ -43,12 +47,12 @@ record Rule(
         Memory apply(Memory memory, Call call, Observation seen) throws Violation;
     }
 
-    /** A call that changes no VMA. */
+    /** The rule of a call that changes no VMA, and whose observation {@code judge} checks. */
     static Rule observing(BiPredicate<Memory, Call> precondition, Judge judge) {
         return new Rule(precondition, ALWAYS, judge, NO_EFFECT);
     }
 
-    /** A call that must succeed. */
+    /** The rule of a call that must return 0, and has this effect. */
     static Rule changing(BiPredicate<Memory, Call> precondition, BiFunction<Memory, Call, Memory> effect) {
         return new Rule(precondition, ALWAYS, (memory, call, seen) -> returns(0, memory, seen), effect);
     }
@@ -61,6 +65,20 @@ record Rule(
     /** Returns this rule with one more limit. */
     Rule limitedTo(BiPredicate<Memory, Call> more) {
         return new Rule(precondition, limit.and(more), judge, effect);
+    }
+
+    /** Whether this rule is {@link #INVISIBLE}, or derived from it. */
+    boolean isInvisible() {
+        return judge == ANY_RESULT_OF_INVISIBLE_CALL;
+    }
+
+    boolean acceptsAnyResult() {
+        return judge == ANY_RESULT;
+    }
+
+    /** Whether all changes that the call makes depend on what it observes. */
+    boolean hasNoFixedEffect() {
+        return effect == NO_EFFECT;
     }
 
     /** Checks the call's result, and returns the state unchanged. */
@@ -94,5 +112,11 @@ record Rule(
 
     static boolean notHugetlb(Memory memory, Call call) {
         return !memory.hugetlb();
+    }
+
+    /** Every kernel can split any folio to order 0, and an anonymous folio to order 2 or more. */
+    private static boolean isSplitOrderAlwaysSupported(Memory memory, Call call) {
+        int order = call.get(Arg.ORDER);
+        return order == 0 || (order > 1 && memory.all(call.range(), Vma::anonymous));
     }
 }

@@ -33,7 +33,7 @@ public record SyscallOracle(List<Memory> states) {
      */
     public SyscallOracle after(Step step, List<Observation> seen) throws Violation {
         if (memory().unchecked()) {
-            // All that is checked in such a program is that no locked or hugetlb page is counted after munmap.all.
+            // With unchecked=yes, only munmap.all is judged: no locked or hugetlb page may still be counted after it.
             if (step.first().type() == CallType.MUNMAP_ALL) {
                 Rule.returns(0, memory(), seen.get(0));
             }
@@ -44,7 +44,7 @@ public record SyscallOracle(List<Memory> states) {
         for (Memory state : states) {
             for (List<Integer> order : step.orders()) {
                 try {
-                    Memory after = inOrder(state, step, order, seen);
+                    Memory after = judgeInOrder(state, step, order, seen);
                     if (!next.contains(after)) {
                         next.add(after);
                     }
@@ -56,16 +56,25 @@ public record SyscallOracle(List<Memory> states) {
         if (next.isEmpty()) {
             throw violations.get(0);
         }
-        // A single access happens at one moment. Calls on ranges may pass each other, so each page has its own order.
-        boolean oneOrder = step.first().type().access()
-                || step.calls().size() == 2 && step.calls().get(1).type().access();
-        boolean join = step.race() && !oneOrder || next.size() > MAX_STATES;
-        return new SyscallOracle(
-                join ? List.of(next.stream().reduce(Memory::join).orElseThrow()) : next);
+        if (mayOrderEachPageDifferently(step) || next.size() > MAX_STATES) {
+            return new SyscallOracle(List.of(next.stream().reduce(Memory::join).orElseThrow()));
+        }
+        return new SyscallOracle(next);
+    }
+
+    /**
+     * Whether the calls of a race may pass each other, so that they take effect in one order on one page and in
+     * another order on the next. That cannot happen if one side of the race is a single access, which happens at
+     * one moment.
+     */
+    private static boolean mayOrderEachPageDifferently(Step step) {
+        List<Call> secondThread = step.racingCalls();
+        boolean secondIsSingleAccess = secondThread.size() == 1 && secondThread.get(0).type().access();
+        return step.race() && !step.first().type().access() && !secondIsSingleAccess;
     }
 
     /** Applies the calls of a step in one order, and checks their observations. */
-    private static Memory inOrder(Memory before, Step step, List<Integer> order, List<Observation> seen)
+    private static Memory judgeInOrder(Memory before, Step step, List<Integer> order, List<Observation> seen)
             throws Violation {
         Memory memory = before;
         for (int index : order) {

@@ -25,43 +25,45 @@ final class TagRanges {
             .limitedTo(Rule::noShortage)
             .limitedTo((memory, call) -> call.len() <= MAX_PAGES && !memory.unchecked() && !forcesHugetlb(memory, call))
             .limitedTo((memory, call) -> !call.has(Arg.CUT) || !memory.hugetlb())
-            .limitedTo((memory, call) -> call.len() << memory.setup().get(Arg.HUGETLB) <= MAX_BASE_PAGES)
-            .limitedTo(Rule.every(vma -> !vma.mapped() || vma.has(Flag.READ) && !vma.registered()));
+            .limitedTo((memory, call) -> basePages(memory, call) <= MAX_BASE_PAGES)
+            .limitedTo(Rule.every(vma -> !vma.mapped() || (vma.has(Flag.READ) && !vma.registered())));
 
     private TagRanges() {}
 
     private static Memory copy(Memory before, Call call, Observation seen) throws Violation {
         boolean writes = call.type().takes(Arg.TAG);
-        boolean copied = true;
+        boolean isStillCopying = true;
         Memory memory = before;
         for (int i = 0; i < call.len(); i++) {
             Range pageRange = call.range().page(i);
             Observation.Access access = seen.pages().get(i);
-            copied &= accessible(memory, call.with(Arg.VA, pageRange.va()), writes);
-            if (copied && call.has(Arg.CUT) && i == call.len() - 1) {
+            isStillCopying &= isAccessible(memory, call.with(Arg.VA, pageRange.va()), writes);
+            if (isStillCopying && call.has(Arg.CUT) && i == call.len() - 1) {
                 // The buffer is too short for the last page. KVM may clear the tags that it has failed to fetch.
                 if (writes) {
-                    memory = memory.join(withTagsWritten(memory, pageRange, Call.of(CallType.STG), 0));
+                    Call storeZeroTags = Call.of(CallType.STG);
+                    memory = memory.join(withTagsWritten(memory, pageRange, storeZeroTags, /* i= */ 0));
                 }
-                copied = false;
+                isStillCopying = false;
             }
-            Fault expected = copied ? Fault.NONE : Fault.ERROR;
-            int first = i == 0 ? call.get(Arg.GRANULE) : 0;
+            Fault expected = isStillCopying ? Fault.NONE : Fault.ERROR;
+            int firstGranule = i == 0 ? call.get(Arg.GRANULE) : 0;
             if (access.fault() != expected) {
                 throw Violation.fault(call, i, access.fault(), expected);
-            } else if (copied && writes) {
+            } else if (isStillCopying && writes) {
                 memory =
-                        withTagsWritten(memory, pageRange, call.as(CallType.STG).with(Arg.GRANULE, first), i);
-            } else if (copied) {
-                // Of a part of a page, only the first tag is judged.
-                Call read = first == 0 && !call.type().byGuest() ? call.as(CallType.READ) : call;
+                        withTagsWritten(memory, pageRange, call.as(CallType.STG).with(Arg.GRANULE, firstGranule), i);
+            } else if (isStillCopying) {
+                // A READ is judged on all tags of the page. A ptrace request that starts within the page is judged
+                // only on its first tag.
+                Call read = firstGranule == 0 && !call.type().byGuest() ? call.as(CallType.READ) : call;
                 memory = Reads.read(memory, read, i, new Field[] {Field.TAG}, access.content());
             }
         }
         return memory;
     }
 
-    private static boolean accessible(Memory memory, Call call, boolean writes) {
+    private static boolean isAccessible(Memory memory, Call call, boolean writes) {
         Vma vma = memory.vma(call.mm(), call.va());
         if (call.type().byGuest()) {
             return writes ? vma.permits(Flag.WRITE) && !call.has(Arg.LOG) : vma.permits(Flag.READ);
@@ -79,5 +81,11 @@ final class TagRanges {
     private static boolean forcesHugetlb(Memory memory, Call call) {
         return call.type() == CallType.PTRACE_POKE_RANGE
                 && !memory.all(call.range(), vma -> !vma.has(Flag.HUGETLB) || vma.has(Flag.WRITE));
+    }
+
+    /** The call's length in base pages. A hugetlb page consists of several. */
+    private static int basePages(Memory memory, Call call) {
+        int hugetlbOrder = memory.setup().get(Arg.HUGETLB);
+        return call.len() << hugetlbOrder;
     }
 }

@@ -51,20 +51,20 @@ final class Userfaultfd {
 
     private Userfaultfd() {}
 
-    private interface PageStep {
+    private interface PageChange {
         /** @throws Violation if the call may not succeed on page {@code i} of its range */
         Memory apply(Memory memory, Call call, int i) throws Violation;
     }
 
-    /** Builds a judge that applies {@code step} to as many pages as the call has returned. */
-    private static Rule.Judge forEachPageDone(PageStep step) {
+    /** Builds a judge that applies {@code change} to as many pages as the call has returned. */
+    private static Rule.Judge forEachPageDone(PageChange change) {
         return (before, call, seen) -> {
             if (seen.result() > call.len()) {
                 throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), call.len());
             }
             Memory memory = before;
             for (int i = 0; i < seen.result(); i++) {
-                memory = step.apply(memory, call, i);
+                memory = change.apply(memory, call, i);
             }
             return memory;
         };
@@ -120,8 +120,9 @@ final class Userfaultfd {
      */
     private static void requireEmpty(Memory memory, Range pageRange, int i) throws Violation {
         Page page = memory.page(pageRange);
-        boolean seesFile = !page.vma().shared() && Sets.any(page.values(), value -> value.anon() == null);
+        boolean seesFile = !page.vma().shared() && Sets.any(page.values(), Value::showsFile);
         if (!seesFile && !Faults.mayBeMissing(memory, page)) {
+            // The call should have stopped after i pages, and has done at least one more.
             throw new Violation(
                     new Violation.Mismatch(
                             Violation.Kind.WRONG_RESULT,

@@ -22,31 +22,36 @@ public final class Violation extends Exception {
      *
      * @param page counted from the first page that the call names
      */
-    public record Mismatch(Kind kind, int page, int granule, long found, List<Long> allowed) {}
+    public record Mismatch(Kind kind, int page, int granule, long found, List<Long> allowed) {
+        /** The observed fault, for a mismatch of the kind {@code WRONG_FAULT}. */
+        public Observation.Fault foundFault() {
+            return Observation.Fault.values()[(int) found];
+        }
+    }
 
     private final transient Mismatch mismatch;
     private final int call;
 
     public Violation(Mismatch mismatch, String message) {
-        this(mismatch, message, 0);
+        this(mismatch, message, /* call= */ 0);
     }
 
     private Violation(Mismatch mismatch, String message, int call) {
-        super(message, null, false, false);
+        super(message, /* cause= */ null, /* enableSuppression= */ false, /* writableStackTrace= */ false);
         this.mismatch = mismatch;
         this.call = call;
     }
 
     static Violation result(Kind kind, long found, long expected) {
         return new Violation(
-                new Mismatch(kind, 0, 0, found, List.of(expected)),
+                new Mismatch(kind, /* page= */ 0, /* granule= */ 0, found, List.of(expected)),
                 "returned " + Errno.text(found) + ", expected " + Errno.text(expected));
     }
 
     static Violation fault(Call call, int page, Observation.Fault found, Observation.Fault expected) {
         return new Violation(
-                new Mismatch(Kind.WRONG_FAULT, page, 0, found.ordinal(), List.of((long) expected.ordinal())),
-                "page " + (call.va() + call.get(Arg.OFF) + page) + ": got " + text(found) + ", expected "
+                new Mismatch(Kind.WRONG_FAULT, page, /* granule= */ 0, found.ordinal(), List.of((long) expected.ordinal())),
+                "page " + (call.firstPage() + page) + ": got " + text(found) + ", expected "
                         + text(expected));
     }
 

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Page;
 import dev.pagetwin.checker.litmus.syscall.page.Sets;
 import dev.pagetwin.checker.litmus.syscall.page.Value;
@@ -18,10 +17,6 @@ import java.util.stream.LongStream;
  * <p>The protection lasts for as long as the page's contents do, even if they are zeros. A write to a protected page is
  * a userfault. In asynchronous mode the write takes place instead, and ends the protection. The specification does not
  * know whether a page of zeros or of the file has a PTE, so several rules allow both.
- *
- * <p>A {@link Page} of the specification is the set of all {@link Value}s that the page may hold. {@code page.now()}
- * returns that set, and {@code page.or(values)} adds further possibilities. {@code seen.mayFail()} means that an
- * injected failure or a concurrent truncation has allowed the call to fail.
  */
 final class WriteProtection {
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.every(vma -> vma.has(Flag.UFFD_WP));
@@ -39,7 +34,7 @@ final class WriteProtection {
     static final Rule SCAN = new Rule(
                     REGISTERED,
                     Rule.ALWAYS,
-                    WriteProtection::reportsWrites,
+                    WriteProtection::judgeScan,
                     Rule.eachPage(page -> protect(page, /* on= */ true, /* skipsEmpty= */ true)))
             .requiring((memory, call) -> async(memory));
 
@@ -47,7 +42,7 @@ final class WriteProtection {
      * Counts the pages with pagemap's uffd-wp bit. The count can reveal whether pages of zeros had PTEs when they were
      * protected, and so whether the protection took effect.
      */
-    static final Rule COUNT = Rule.observing(REGISTERED, WriteProtection::count).limitedTo(Rule::noInjection);
+    static final Rule COUNT = Rule.observing(REGISTERED, WriteProtection::judgeCount).limitedTo(Rule::noInjection);
 
     private WriteProtection() {}
 
@@ -94,7 +89,7 @@ final class WriteProtection {
      */
     private static Page protect(Page page, boolean on, boolean skipsEmpty) {
         Page changed = page.or(page.now()).map(value -> value.protect(on));
-        boolean mayBeEmpty = Sets.any(page.now(), value -> !value.writeProtected() && hasNoPrivateData(value));
+        boolean mayBeEmpty = Sets.any(page.now(), value -> !value.writeProtected() && value.hasNoPrivateData());
         return skipsEmpty && mayBeEmpty ? changed.or(Set.of(Value.fresh(page.vma()))) : changed;
     }
 
@@ -103,7 +98,7 @@ final class WriteProtection {
      * the least possible number, all these pages must be unprotected. If it reports the greatest, they must all be
      * protected. In both cases the returned memory keeps only that state.
      */
-    private static Memory count(Memory memory, Call call, Observation seen) throws Violation {
+    private static Memory judgeCount(Memory memory, Call call, Observation seen) throws Violation {
         long min = call.len() - pagesThatMayBe(/* writeProtected= */ false, memory, call.range());
         long max = pagesThatMayBe(/* writeProtected= */ true, memory, call.range());
         long found = seen.result();
@@ -121,8 +116,8 @@ final class WriteProtection {
         }
         boolean allProtected = found == max;
         return memory.update(call.range(), page -> {
-            Set<Value> left = Sets.filter(page.now(), value -> value.writeProtected() == allProtected);
-            return left.isEmpty() ? page : new Page(page.vma(), left);
+            Set<Value> remaining = Sets.filter(page.now(), value -> value.writeProtected() == allProtected);
+            return remaining.isEmpty() ? page : new Page(page.vma(), remaining);
         });
     }
 
@@ -130,19 +125,20 @@ final class WriteProtection {
      * Checks that a scan has found at least the pages that were certainly written: unprotected private pages that are
      * not all zeros.
      */
-    private static Memory reportsWrites(Memory memory, Call call, Observation seen) throws Violation {
+    private static Memory judgeScan(Memory memory, Call call, Observation seen) throws Violation {
         long written = IntStream.range(0, call.len())
                 .mapToObj(i -> memory.page(call.range().page(i)).now())
-                .filter(values -> !Sets.any(values, value -> value.writeProtected() || hasNoPrivateData(value)))
+                .filter(WriteProtection::wasCertainlyWritten)
                 .count();
         long leastResult = seen.mayFail() ? 0 : written;
-        // Rule.returns reports the mismatch.
-        return seen.result() >= leastResult ? memory : Rule.returns(written, memory, seen);
+        if (seen.result() < leastResult) {
+            throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), written);
+        }
+        return memory;
     }
 
-    /** Whether the page has no anonymous contents, or only zeros. Then its PTE may be empty. */
-    private static boolean hasNoPrivateData(Value value) {
-        return value.anon() == null || Content.ZERO.equals(value.anon());
+    private static boolean wasCertainlyWritten(Set<Value> values) {
+        return !Sets.any(values, value -> value.writeProtected() || value.hasNoPrivateData());
     }
 
     private static long pagesThatMayBe(boolean writeProtected, Memory memory, Range range) {

@@ -26,24 +26,28 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>An injected failure leaves the bytes intact, so a load from a poisoned frame reports them as {@link Content#TORN}.
  */
 final class MemoryFailure {
+    /** The errors with which a system call reports a lost page. */
+    private static final Set<String> LOSS_ERRORS = Set.of("EHWPOISON", "EFAULT", "EIO");
+
     private MemoryFailure() {}
 
     /**
-     * Whether the patched kernel differs only by reporting that a poisoned page is lost. The program ends with the
-     * call.
+     * Whether the patched kernel differs only by reporting that a poisoned page is lost.
+     *
+     * @param call the last call of the program, in which the kernels differ
      */
     static boolean isReportedLoss(Program program, Call call, Mismatch difference) {
-        boolean fault = difference.kind() == Kind.WRONG_FAULT;
-        boolean reported = fault
-                ? reportsLoss(Fault.values()[(int) difference.found()])
-                : difference.kind() == Kind.WRONG_RESULT
-                        && Set.of("EHWPOISON", "EFAULT", "EIO").contains(Errno.text(difference.found()));
-        Range pages = new Range(call.mm(), call.va() + call.get(Arg.OFF), call.len());
-        return reported && isPoisoned(program, fault ? pages.page(difference.page()) : pages);
+        Range pages = new Range(call.mm(), call.firstPage(), call.len());
+        return switch (difference.kind()) {
+            case WRONG_FAULT ->
+                reportsLoss(difference.foundFault()) && isPoisoned(program, pages.page(difference.page()));
+            case WRONG_RESULT -> LOSS_ERRORS.contains(Errno.text(difference.found())) && isPoisoned(program, pages);
+            default -> false;
+        };
     }
 
     static boolean isPoisoned(Program program, Range pages) {
-        return Compatibility.mayHaveAffected(program, pages, call -> call.type() == CallType.HWPOISON);
+        return AffectedPages.mayHaveAffected(program, pages, call -> call.type() == CallType.HWPOISON);
     }
 
     /**
@@ -64,7 +68,7 @@ final class MemoryFailure {
                         && isCorrupt(patchedPages.get(page), call)
                         && isPoisoned(program.first(i), call.range().page(page))) {
                     Mismatch fault = new Mismatch(
-                            Kind.WRONG_FAULT, page, 0, Fault.NONE.ordinal(), List.of((long) onBase.ordinal()));
+                            Kind.WRONG_FAULT, page, /* granule= */ 0, Fault.NONE.ordinal(), List.of((long) onBase.ordinal()));
                     String message = "page " + (call.va() + page) + ": read a poisoned frame, and got "
                             + Violation.text(onBase) + " on the base";
                     return new Violation(fault, message).inCall(i);

@@ -15,10 +15,13 @@ public final class Content {
     public static final int TAGS = 16;
 
     /**
-     * Stands for a granule whose bytes are those of no value, or lie in a poisoned frame. No program writes such a
-     * granule.
+     * The data of a granule that holds a mix of bytes, or that lies in a poisoned frame. No program writes this
+     * value.
      */
     public static final int TORN = 255;
+
+    /** The number of different bytes that a program can write: all below {@link #TORN}. */
+    public static final int WRITABLE_BYTES = TORN;
 
     /** The byte that fills the source of {@code UFFDIO_COPY}. */
     public static final int COPIED = 200;
@@ -35,6 +38,7 @@ public final class Content {
         TAG
     }
 
+    /** The data byte of each granule, followed by the tag of each granule. */
     private final byte[] bytes;
     private int hash;
 

@@ -25,4 +25,14 @@ public record Value(@Nullable Content anon, boolean lazyFree, boolean writeProte
     public Value protect(boolean on) {
         return new Value(anon, lazyFree, on);
     }
+
+    /** Whether the page has no anonymous contents, or only zeros. Then its PTE may be empty. */
+    public boolean hasNoPrivateData() {
+        return anon == null || Content.ZERO.equals(anon);
+    }
+
+    /** Whether the address shows the file's page, and no private copy. */
+    public boolean showsFile() {
+        return anon == null;
+    }
 }

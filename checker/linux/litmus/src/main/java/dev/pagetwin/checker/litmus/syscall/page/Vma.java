@@ -82,4 +82,9 @@ public record Vma(Backing backing, int offset, int flags) {
                 .with(Flag.GUARD, false)
                 .with(Flag.PINNED, false);
     }
+
+    /** These attributes without {@code GUARD} and {@code PINNED}, which belong to a PTE and not to its VMA. */
+    public Vma withoutPteFlags() {
+        return advanced(0);
+    }
 }

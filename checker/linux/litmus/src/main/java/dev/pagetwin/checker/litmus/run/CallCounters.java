@@ -1,0 +1,171 @@
+package dev.pagetwin.checker.litmus.run;
+
+import dev.pagetwin.checker.litmus.RunOutcome;
+import dev.pagetwin.checker.litmus.plan.ReclaimPlans;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.fork.Cow;
+import dev.pagetwin.spec.op.large.LargeReuse;
+import dev.pagetwin.spec.op.large.LargeSwapIn;
+import dev.pagetwin.spec.op.migrate.Migrate;
+import dev.pagetwin.spec.op.swap.Readahead;
+import dev.pagetwin.spec.op.swap.Reclaim;
+import dev.pagetwin.spec.op.swap.SwapIn;
+import dev.pagetwin.spec.op.swap.Willneed;
+import dev.pagetwin.spec.op.tagstorage.Storage;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Counts what one call of a litmus test does in one run on the model, as Linux would count it: page faults,
+ * counters of {@code /proc/vmstat} such as {@code vmstat.pswpin}, and changes of the sizes in {@code
+ * /proc/pid/smaps}. Each {@link CallFacts} has one of these.
+ *
+ * <p>A counter is reported as unknown where the model cannot tell its value in Linux.
+ */
+final class CallCounters {
+    // The names of the counters. A name with "vmstat." is a counter of /proc/vmstat.
+    static final String PAGES_WRITTEN = "vmstat.pswpout";
+    static final String ZEROES_SWAPPED = "vmstat.swpout_zero";
+    private static final String PAGES_READ = "vmstat.pswpin";
+    private static final String PAGES_MIGRATED = "vmstat.pgmigrate_success";
+    static final String FAULTS = "faults";
+    private static final String COPIES = "copies";
+    private static final String PAGES_REUSED = "vmstat.pgreuse";
+    private static final Set<String> COUNTERS =
+            Set.of(PAGES_WRITTEN, ZEROES_SWAPPED, PAGES_READ, PAGES_MIGRATED, FAULTS, COPIES, PAGES_REUSED);
+
+    /** The calling process. */
+    private final int mm;
+
+    /** The names of the values that the test asks of this call, counters among them. */
+    private final Set<String> askedFacts;
+
+    private final ReachedLimits limits;
+
+    /** The value of each counter that the call has changed, by name. */
+    private final Map<String, Integer> counters = new HashMap<>();
+
+    /** The counters whose value in Linux the model cannot tell for this call. */
+    private final Set<String> unknownCounters = new HashSet<>();
+
+    /** Whether the call has taken a swap fault. */
+    private boolean hasSwappedIn;
+
+    CallCounters(int mm, Set<String> askedFacts, ReachedLimits limits) {
+        this.mm = mm;
+        this.askedFacts = askedFacts;
+        this.limits = limits;
+    }
+
+    /** Notes the state in which the call begins. */
+    void begin(Machine m) {
+        addSmapsSizes(m, /* sign= */ -1);
+    }
+
+    void countFault() {
+        counters.merge(FAULTS, 1, Integer::sum);
+    }
+
+    void markFaultsUnknown() {
+        unknownCounters.add(FAULTS);
+    }
+
+    /** Counts an operation that has succeeded. */
+    void count(Op op, Machine before, Machine after) {
+        // A write to swap counts only if the page has a slot afterwards.
+        if (op instanceof Reclaim.Writeback write && after.slotOf(write.page()) != null) {
+            String counter = ReclaimPlans.isZeroFilled(before, write.page()) ? ZEROES_SWAPPED : PAGES_WRITTEN;
+            countFolio(counter, before, write.page());
+        } else if (op instanceof Migrate.Move move) {
+            countFolio(PAGES_MIGRATED, before, move.page());
+        } else if (op instanceof SwapIn.Read read) {
+            countRead(after, read.page());
+        } else if (op instanceof LargeSwapIn.Read read) {
+            countRead(after, read.page());
+        } else if (op instanceof Readahead read) {
+            countRead(after, read.page());
+        } else if (op instanceof Willneed read) {
+            countRead(after, read.page());
+        } else if (op instanceof Cow.Map) {
+            counters.merge(COPIES, 1, Integer::sum);
+        } else if (op instanceof Cow.Reuse || op instanceof LargeReuse) {
+            counters.merge(PAGES_REUSED, 1, Integer::sum);
+            if (hasSwappedIn) {
+                // Linux 6.12 may make the page exclusive in the swap fault itself, and then counts no reuse.
+                unknownCounters.add(PAGES_REUSED);
+            }
+        } else if (op instanceof SwapIn.Lookup) {
+            hasSwappedIn = true;
+        } else if (op instanceof Storage.Map) {
+            // This access has faulted for tag storage, so its number of faults is not known.
+            unknownCounters.add(FAULTS);
+        }
+    }
+
+    /**
+     * Counts a read from swap. A zero-filled folio needs no I/O, and does not count. The folio is null if its
+     * allocation has failed.
+     */
+    private void countRead(Machine m, @Nullable Pfn folio) {
+        if (folio != null && !ReclaimPlans.isZeroFilled(m, folio)) {
+            countFolio(PAGES_READ, m, folio);
+        }
+    }
+
+    private void countFolio(String counter, Machine m, Pfn folio) {
+        counters.merge(counter, m.pagesOf(folio).size(), Integer::sum);
+    }
+
+    /**
+     * Notes that the call has returned, and decides which counters are unknown. This must be decided now: a later call
+     * may meet a limit of the model, which must not affect the counters of this call.
+     */
+    void end(Machine m) {
+        addSmapsSizes(m, /* sign= */ 1);
+        for (String name : askedFacts) {
+            if (!isCounted(name)) {
+                continue;
+            }
+            String value = limits.valueOf(name, valueOf(name), /* isInSwap= */ false);
+            if (value.equals(RunOutcome.UNKNOWN)) {
+                unknownCounters.add(name);
+            }
+        }
+    }
+
+    /**
+     * Updates the counters for sizes of {@code /proc/pid/smaps} that the test asks for. Each size is subtracted at the
+     * call's start and added at its end, so its counter holds the change.
+     */
+    private void addSmapsSizes(Machine m, int sign) {
+        for (String name : askedFacts) {
+            Residency size = Residency.named(name);
+            if (size != null) {
+                counters.merge(name, sign * size.in(m, MmId.of(mm)), Integer::sum);
+            }
+        }
+    }
+
+    /** Whether the model has a counter of this name. */
+    private static boolean isCounted(String name) {
+        return COUNTERS.contains(name) || Residency.named(name) != null;
+    }
+
+    /** Whether the call has done anything that this counter counts. */
+    boolean hasCounted(String counter) {
+        return counters.containsKey(counter);
+    }
+
+    /** The value of a counter, or {@link RunOutcome#UNKNOWN} if the model cannot tell it. */
+    String valueOf(String name) {
+        return isCounted(name) && !unknownCounters.contains(name)
+                ? counters.getOrDefault(name, 0).toString()
+                : RunOutcome.UNKNOWN;
+    }
+}

@@ -1,0 +1,155 @@
+package dev.pagetwin.checker.litmus.run;
+
+import dev.pagetwin.checker.litmus.RunOutcome;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.plan.PlanLimit;
+import dev.pagetwin.checker.litmus.plan.PlanMove;
+import dev.pagetwin.checker.litmus.plan.Remark;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.swap.SwapIn;
+import dev.pagetwin.spec.state.MmId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Makes the moves that a {@link CaseRun} has picked, and records what they show. That gives the run's outcome:
+ * named values, called <em>facts</em>, such as the result of each call.
+ *
+ * <p>Linux has state that the model lacks. Small trackers, such as {@link VmaOrigins}, follow each operation to
+ * notice where that state could matter. The run has then met a <em>limit</em> of the model, which makes the
+ * affected facts unknown.
+ */
+final class CaseRunRecorder {
+    private final Litmus.Case testCase;
+    private final List<Call> calls;
+    private final LiveRun run;
+
+    /** Notes, over all runs of the case, which settings have had an effect. */
+    private final SetupEffects effects;
+
+    private final ReleaseChoice kernelChoices;
+    private final GuestSettings settings;
+    private final ReachedLimits limits;
+
+    /** What each call has shown so far, by its index. */
+    private final List<CallFacts> factsByCall = new ArrayList<>();
+
+    // The trackers of state that the model lacks.
+    private final HardwareDirtyBits dirtyBits = new HardwareDirtyBits();
+    private final VmaOrigins vmaOrigins = new VmaOrigins();
+    private final SlotOrigins slotOrigins = new SlotOrigins();
+
+    private boolean hasInjectedFailure;
+
+    CaseRunRecorder(
+            Litmus.Case testCase,
+            LiveRun run,
+            SetupEffects effects,
+            DataValues data,
+            ReleaseChoice kernelChoices,
+            GuestSettings settings,
+            ReachedLimits limits) {
+        this.testCase = testCase;
+        this.calls = testCase.program().calls();
+        this.run = run;
+        this.effects = effects;
+        this.kernelChoices = kernelChoices;
+        this.settings = settings;
+        this.limits = limits;
+        for (int call = 0; call < calls.size(); call++) {
+            Set<String> askedFacts = testCase.facts().shownBy(call, calls.get(call));
+            factsByCall.add(new CallFacts(calls.get(call), askedFacts, settings.plans().shownGranules(), data, limits));
+        }
+    }
+
+    /** Records what a move of a call reports, such as the call's result. */
+    void noteRemarks(int callIndex, PlanMove move) throws ModelLacks {
+        for (Remark remark : move.remarks()) {
+            noteRemark(remark);
+            factsByCall.get(callIndex).add(remark);
+        }
+    }
+
+    /** Acts on what a plan reports about the run itself: a lacking feature, an injected failure, or a limit. */
+    private void noteRemark(Remark remark) throws ModelLacks {
+        if (remark.kind() == Remark.Kind.LACKS) {
+            throw new ModelLacks(remark.value());
+        }
+        if (remark.kind() == Remark.Kind.INJECTED && !hasInjectedFailure) {
+            hasInjectedFailure = true;
+            effects.addInjectedRun();
+        }
+        PlanLimit limit = remark.limit();
+        if (limit != null) {
+            limits.add(limit);
+        }
+    }
+
+    /** Notes the state before the first move of a call. */
+    void beginCall(int callIndex) {
+        factsByCall.get(callIndex).counters().begin(run.machine());
+    }
+
+    /** Takes the operation of a move, and tells the trackers about it. */
+    void takeOperation(int callIndex, CallInProgress current, PlanMove move, Op op) throws ModelLacks {
+        Machine before = run.machine();
+        settings.check(op, before);
+        // Linux may read pages of different folios back as one large folio, depending on their swap slots.
+        if (op instanceof SwapIn.Lookup fault
+                && slotOrigins.mayJoinFolios(fault, before, settings.plans().sizes())) {
+            limits.add(PlanLimit.ORDER_OF_SLOTS);
+        }
+        current.make(move, run);
+        kernelChoices.afterStep(run.machine());
+        dirtyBits.afterStep(op, before, run.machine());
+        boolean hasSucceeded = run.twin().result().equals(Result.OK);
+        if (hasSucceeded) {
+            factsByCall.get(callIndex).counters().count(op, before, run.machine());
+            vmaOrigins.afterStep(op, before);
+            slotOrigins.afterStep(op, before);
+        }
+    }
+
+    /** Checks the state after a call for limits, and completes the call's facts. */
+    void endCall(int callIndex) {
+        Call call = calls.get(callIndex);
+        CallFacts callFacts = factsByCall.get(callIndex);
+        // On a machine with large folios: Linux may have a VMA boundary inside a folio where the model has none.
+        if (run.machine().bounds().order() > 0 && vmaOrigins.hasBoundaryInFolio(run.machine())) {
+            limits.add(PlanLimit.UNMERGED_VMAS);
+        }
+        // Linux frees slots more eagerly once swap is half full, and the model does not follow that.
+        if (settings.isSwapHalfFull(run.machine())) {
+            limits.add(PlanLimit.HALF_FULL_SWAP);
+        }
+        if (call.type() == CallType.FREE) {
+            limits.afterMadvFree();
+        }
+        if (call.type() == CallType.OBSERVE && !run.isOver()) {
+            callFacts.observe(new PageFacts(run, MmId.of(call.mm()), dirtyBits, kernelChoices));
+        }
+        callFacts.counters().end(run.machine());
+        kernelChoices.afterCall(/* vmasMatchLinux= */ !vmaOrigins.hasHiddenBoundary(run.machine()));
+        settings.update(call);
+        effects.add(callFacts.counters(), run.machine());
+    }
+
+    /** The outcome so far: the facts that the calls have shown, and the counters and costs that the test asks for. */
+    RunOutcome outcome() {
+        RunOutcome shown = new RunOutcome(factsByCall.stream().map(CallFacts::shown).toList());
+        // The lambda supplies each counter or cost that the test names, from the call that it belongs to.
+        return testCase.facts()
+                .outcomeOf(shown, (measure, fact) -> factsByCall.get(fact.call()).counters().valueOf(fact.name()));
+    }
+
+    /** Whether an allocation has been made to fail in this run. */
+    boolean hasInjectedFailure() {
+        return hasInjectedFailure;
+    }
+}

@@ -1,0 +1,78 @@
+package dev.pagetwin.checker.litmus.run;
+
+import dev.pagetwin.checker.litmus.plan.FolioSizes;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.spec.Bounds;
+import java.util.Set;
+
+/**
+ * What the calls of a litmus test's program use: how many processes, addresses, pages and so on. {@link
+ * CaseBounds} sizes the model's machine by these numbers.
+ */
+final class ProgramDemand {
+    private static final int PMD_PAGES = 1 << Bounds.MAX_ORDER;
+
+    int processes = 1;
+    int addresses = 1;
+    int granules = 1;
+    int filePages;
+
+    /** The pages that the calls map, summed over all calls. */
+    int mappedPages;
+
+    /** Folios that are needed besides the mapped pages, such as the destination of a migration. */
+    int spareFolios = 1;
+
+    /** The largest folio order. */
+    int order;
+
+    ProgramDemand(Program program) {
+        order = FolioSizes.of(program.setup()).largestOrder();
+        for (Call call : program.calls()) {
+            processes = Math.max(processes, 1 + Math.max(call.mm(), call.get(Arg.CHILD)));
+            granules = Math.max(granules, call.get(Arg.GRANULE) + call.get(Arg.GRANULES));
+            if (call.type().takes(Arg.VA)) {
+                int end = Math.max(call.range().end(), call.destination().end());
+                addresses = Math.max(addresses, end);
+            }
+            if (usesFile(call)) {
+                filePages = Math.max(filePages, call.get(Arg.OFF) + call.len());
+            }
+            switch (call.type()) {
+                case MMAP, FALLOCATE -> mappedPages += call.len();
+                // With dontunmap the source stays mapped, so the whole length is new. Otherwise only the growth is.
+                case MREMAP -> mappedPages += call.has(Arg.DONTUNMAP) ? call.len() : call.get(Arg.GROW);
+                case SOFT_OFFLINE, PIN -> spareFolios++;
+                case THP -> order = Math.max(order, FolioSizes.of(call).largestOrder());
+                // Only a range of at least a PMD's size can be collapsed into a THP.
+                case COLLAPSE -> order = Math.max(order, call.len() >= PMD_PAGES ? Bounds.MAX_ORDER : 0);
+                default -> {}
+            }
+        }
+        if (order == Bounds.MAX_ORDER && collapsesAfterSwap(program)) {
+            // Pages that come back from swap get the highest frames, and other pages the lowest. The new THP needs
+            // a free, aligned block between the two.
+            spareFolios++;
+        }
+        if (filePages > 0 && program.uses(Arg.GROW)) {
+            // An mremap may grow a mapping of the file up to the file's end.
+            filePages = program.setup().get(Arg.PAGES);
+        }
+    }
+
+    private static boolean usesFile(Call call) {
+        boolean namesOffsetOnly = call.type().takes(Arg.OFF) && !call.type().takes(Arg.VA);
+        return call.is(Arg.MAP, "shared") || namesOffsetOnly;
+    }
+
+    /** Whether the program collapses pages into a THP after a call that may have swapped some out. */
+    private static boolean collapsesAfterSwap(Program program) {
+        Set<CallType> pagingOut = Set.of(CallType.PAGEOUT, CallType.PROCESS_MADVISE, CallType.RECLAIM);
+        return program.calls().stream()
+                .dropWhile(call -> !pagingOut.contains(call.type()))
+                .anyMatch(call -> call.type() == CallType.COLLAPSE);
+    }
+}

@@ -1,0 +1,113 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import java.util.BitSet;
+import java.util.StringJoiner;
+
+/**
+ * Computes the right result of the call {@code mte.state} for {@link ThreadAbi}, and puts results into words. In
+ * that call a thread applies MTE settings, goes through an event, and returns the value that {@code show=} asks
+ * for.
+ *
+ * <p>For example, {@code mte.state tco=yes across=handler show=tco} must return 0, since a signal handler runs
+ * with {@code PSTATE.TCO} clear.
+ */
+final class MteStateResults {
+    /** The positions of the fields in the argument of {@code PR_SET_TAGGED_ADDR_CTRL}. */
+    private static final int PR_MTE_TCF_SHIFT = 1;
+
+    private static final int PR_MTE_TAG_SHIFT = 3;
+
+    private static final int PR_MTE_STORE_ONLY_SHIFT = 19;
+
+    private MteStateResults() {}
+
+    /** Whether the other arguments of {@code mte.state} let it observe what its {@code show=} asks for. */
+    static boolean isObservable(Call call) {
+        return switch (call.word(Arg.SHOW)) {
+            // These two are not tested across an event. The tracer reads the register set before the event happens.
+            case "regset", "boot-preferred" -> !call.has(Arg.ACROSS);
+            // Only a new program is sure to have its initial mappings.
+            case "initial-tags" -> call.is(Arg.ACROSS, "exec");
+            case "async-faults" -> call.is(Arg.CHECKS, "async");
+            case "preferred" -> call.has(Arg.PREFERRED);
+            default -> true;
+        };
+    }
+
+    /** The right result of {@code mte.state}, for the value that its {@code show=} asks for. */
+    static long expected(Call call) {
+        Call settings = settingsAfterEvent(call);
+        return switch (call.word(Arg.SHOW)) {
+            // The settings, packed as in the argument of PR_SET_TAGGED_ADDR_CTRL.
+            case "control", "regset" ->
+                settings.get(Arg.ENABLE)
+                        | settings.get(Arg.CHECKS) << PR_MTE_TCF_SHIFT
+                        | settings.get(Arg.INCLUDE) << PR_MTE_TAG_SHIFT
+                        | settings.get(Arg.STORE_ONLY) << PR_MTE_STORE_ONLY_SHIFT;
+            case "tco" -> settings.get(Arg.TCO);
+            // The result has a bit for each tag that was generated. An empty mask generates only tag 0, which is the
+            // result 1.
+            case "generated-tags" -> Math.max(settings.get(Arg.INCLUDE), 1);
+            // The initial stack and data have no PROT_MTE.
+            case "initial-tags" -> 0;
+            // HWCAP2_MTE is set.
+            case "hwcap" -> 1;
+            // The thread stores through a wrong tag right before the event. It must get exactly one signal, unless
+            // PSTATE.TCO turns the check off. No other thread may get a signal.
+            case "async-faults" -> call.has(Arg.TCO) ? 0 : 1;
+            case "preferred" -> call.get(Arg.PREFERRED);
+            case "boot-preferred" -> Arg.PREFERRED.parse("async");
+            default -> throw new IllegalArgumentException(call.toString());
+        };
+    }
+
+    /**
+     * The thread's settings after the event. An exec resets them, and a signal handler runs with {@code PSTATE.TCO}
+     * clear.
+     */
+    static Call settingsAfterEvent(Call call) {
+        return switch (call.word(Arg.ACROSS)) {
+            // A call without arguments has the default settings.
+            case "exec" -> Call.of(call.type());
+            case "handler" -> call.with(Arg.TCO, false);
+            default -> call;
+        };
+    }
+
+    /** Decodes a result of {@code mte.state}. */
+    static String describe(Call call, long result) {
+        return switch (call.word(Arg.SHOW)) {
+            case "control", "regset" -> describeControl(result);
+            case "tco" -> "PSTATE.TCO=" + result;
+            case "generated-tags" -> "the tags " + BitSet.valueOf(new long[] {result});
+            case "initial-tags" -> result == 0 ? "stack and data without PROT_MTE" : "stack or data with PROT_MTE";
+            case "hwcap" -> result == 0 ? "no HWCAP2_MTE" : "HWCAP2_MTE";
+            case "async-faults" -> result + " SEGV_MTEAERR";
+            default ->
+                result > 0 && result <= Arg.PREFERRED.max()
+                        ? "mte_tcf_preferred=" + Arg.PREFERRED.text((int) result)
+                        : "an unknown mte_tcf_preferred";
+        };
+    }
+
+    /** Decodes the result of {@code PR_GET_TAGGED_ADDR_CTRL}. */
+    private static String describeControl(long control) {
+        StringJoiner parts = new StringJoiner(" + ").setEmptyValue("no settings");
+        long includeBits = control & ((long) Arg.INCLUDE.max() << PR_MTE_TAG_SHIFT);
+        BitSet flags = BitSet.valueOf(new long[] {control & ~includeBits});
+        for (int bit : flags.stream().toArray()) {
+            parts.add(
+                    switch (bit) {
+                        case 0 -> "PR_TAGGED_ADDR_ENABLE";
+                        case PR_MTE_TCF_SHIFT -> "PR_MTE_TCF_SYNC";
+                        case PR_MTE_TCF_SHIFT + 1 -> "PR_MTE_TCF_ASYNC";
+                        case PR_MTE_STORE_ONLY_SHIFT -> "PR_MTE_STORE_ONLY";
+                        default -> "bit " + bit;
+                    });
+        }
+        if (includeBits != 0) {
+            parts.add("include mask 0x" + Long.toHexString(includeBits >> PR_MTE_TAG_SHIFT));
+        }
+        return parts.toString();
+    }
+}

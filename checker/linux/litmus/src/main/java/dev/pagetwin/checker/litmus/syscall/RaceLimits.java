@@ -1,0 +1,135 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import static dev.pagetwin.checker.litmus.syscall.CallType.*;
+
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Says which calls of a test program may race, and during which calls the process may be killed with SIGKILL.
+ * These restrictions come from the executor, the program that makes the calls on a real kernel, and are no rules
+ * of Linux. {@link Step} leaves a step that breaks them undefined.
+ */
+final class RaceLimits {
+    /** Calls that never take part in a race and are never killed. */
+    static final Set<CallType> NEVER_RACED_OR_KILLED = EnumSet.of(
+            COREDUMP,
+            PTRACE_PEEK_RANGE,
+            PTRACE_POKE_RANGE,
+            GUEST_PEEK_RANGE,
+            GUEST_POKE_RANGE,
+            MUNMAP_ALL,
+            MTE_STATE,
+            MTE_ACCESS,
+            MTE_POINTER,
+            GUEST_REFUSAL,
+            MTE_REFUSAL,
+            HIBERNATE);
+
+    /** Further calls that never take part in a race. */
+    private static final Set<CallType> NEVER_RACED = EnumSet.of(GUEST_POKE, UFFD_PROTECTED);
+
+    /**
+     * Further calls that are never killed: they would leave a helper process or a setting behind, or lose their
+     * result.
+     */
+    private static final Set<CallType> NEVER_KILLED = EnumSet.of(
+            PTRACE_PEEK,
+            PTRACE_POKE,
+            FORK,
+            KSM,
+            KSWAPD,
+            DIRECT_RECLAIM,
+            MEMORY_HOG,
+            THP,
+            ZSWAP,
+            TUNE,
+            FORK_IDLE,
+            NUMA_SCAN);
+
+    /**
+     * Calls that may be killed, since no other process can notice how far they got. The same holds for every call that
+     * is {@link CallType#invisible}.
+     */
+    private static final Set<CallType> KILLABLE =
+            EnumSet.of(READ, PIN, MMAP, MUNMAP, MPROTECT, MREMAP, MLOCK, DONTNEED, FREE, GUARD_INSTALL, UFFD_MOVE);
+
+    /** Calls that change a global setting, and so cannot race with themselves. */
+    private static final Set<CallType> NOT_REENTRANT = EnumSet.of(SWAPOFF, THP, ZSWAP, NUMA_SCAN);
+
+    /** Groups of calls that share a resource, so that no two of a group can race. */
+    private static final List<Set<CallType>> SHARING_A_RESOURCE = List.of(
+            // The io_uring.
+            EnumSet.of(PIN, DMA, UNPIN),
+            // The pipe.
+            EnumSet.of(VMSPLICE, VMSPLICE_CLOSE),
+            // ksmd.
+            EnumSet.of(KSM, TUNE),
+            // The watermarks.
+            EnumSet.of(KSWAPD, DIRECT_RECLAIM, MEMORY_HOG),
+            // The end of the file, which both move.
+            EnumSet.of(TRUNCATE, FILE_WRITE),
+            // The size of the file, which a pin relies on.
+            EnumSet.of(PIN, TRUNCATE));
+
+    private RaceLimits() {}
+
+    /** Whether the executor can run a step under the program's settings. */
+    static boolean canRun(Memory memory, Step step) {
+        if (!Limits.consistent(memory.setup())) {
+            return false;
+        }
+        Call first = step.first();
+        if (first.has(Arg.KILL)) {
+            return !step.race() && mayBeKilled(memory, first.type()) && !needsToRunAlone(first);
+        }
+        if (step.race() && step.calls().stream().anyMatch(RaceLimits::needsToRunAlone)) {
+            return false;
+        }
+        List<Call> secondThread = step.racingCalls();
+        for (Call call : secondThread) {
+            // All calls of the second thread must be in one live process, and must not race or be killed themselves.
+            boolean isInThreadsProcess = call.mm() == secondThread.get(0).mm() && memory.alive(call.mm());
+            boolean isInterrupted = call.has(Arg.RACE) || call.has(Arg.KILL);
+            if (!isInThreadsProcess || isInterrupted || !mayRaceWithEachOther(first.type(), call.type())) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * A call with a tagged address must run alone, because the executor has one address tag for all threads. So
+     * must a call that expects an error, because a racing call could remove the cause of that error.
+     */
+    private static boolean needsToRunAlone(Call call) {
+        return call.tagsAddress() || call.has(Arg.ERROR);
+    }
+
+    /**
+     * Whether a call may be killed. A killed call reports nothing, so the specification cannot know how far it got.
+     * That is acceptable only if other processes cannot notice how far it got, or with {@code unchecked=yes}.
+     */
+    private static boolean mayBeKilled(Memory memory, CallType type) {
+        return !NEVER_RACED_OR_KILLED.contains(type)
+                && !NEVER_KILLED.contains(type)
+                && (KILLABLE.contains(type) || type.invisible() || memory.unchecked());
+    }
+
+    /** Whether a call in the first thread can race with a call in the second thread. */
+    private static boolean mayRaceWithEachOther(CallType first, CallType second) {
+        if (second == EXIT || !mayRace(first) || !mayRace(second)) {
+            return false;
+        }
+        boolean changeSameSetting = first == second && NOT_REENTRANT.contains(first);
+        boolean bothNeedTheVcpu = first.byGuest() && second.byGuest();
+        boolean shareResource =
+                SHARING_A_RESOURCE.stream().anyMatch(group -> group.contains(first) && group.contains(second));
+        return !changeSameSetting && !bothNeedTheVcpu && !shareResource;
+    }
+
+    private static boolean mayRace(CallType type) {
+        return !NEVER_RACED_OR_KILLED.contains(type) && !NEVER_RACED.contains(type);
+    }
+}

@@ -1,0 +1,124 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import java.util.List;
+
+/**
+ * Decides whether Linux makes a race linearizable for each page: on each page, the first call must seem to take
+ * effect before, between or after the calls of the second thread. {@link Step} leaves all other races undefined.
+ *
+ * <p>For example, a store that races with {@code MADV_DONTNEED} comes either before or after it, so that race is
+ * linearizable. A store that races with {@code process_vm_readv} is not, since the read may see half of the
+ * store.
+ */
+final class RaceLinearizability {
+    private RaceLinearizability() {}
+
+    static boolean isLinearizable(Step race) {
+        Call first = race.first();
+        if (!first.type().access() && !first.type().invisible() && !oneOrderExplainsAllPages(race)) {
+            return false;
+        }
+        if (!race.calls().stream().allMatch(RaceLinearizability::isAtomicPerPage) || maySeeHalfOfMunmap(race)) {
+            return false;
+        }
+        for (Call other : race.racingCalls()) {
+            if (exposesIntermediateState(first, other) || exposesIntermediateState(other, first)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Whether a race whose first call works on a range can be judged. That call may reach its pages in any
+     * order, so the second thread may come before it on one page and after it on another. But the oracle assumes
+     * one order of the calls for all pages. That is safe only if no call observes anything, or if the second
+     * thread uses a single page.
+     */
+    private static boolean oneOrderExplainsAllPages(Step race) {
+        boolean observesNothing = race.calls().stream()
+                .noneMatch(call -> call.type().access() || call.type().has(CallFlag.FILLS));
+        List<Call> visibleCalls =
+                race.racingCalls().stream().filter(call -> !call.type().invisible()).toList();
+        boolean accessesOnePage =
+                visibleCalls.stream().allMatch(call -> call.type().access() && nameSamePage(call, visibleCalls.get(0)));
+        return observesNothing || accessesOnePage;
+    }
+
+    private static boolean nameSamePage(Call first, Call other) {
+        return first.type().takes(Arg.VA) == other.type().takes(Arg.VA)
+                && first.va() == other.va()
+                && first.get(Arg.OFF) == other.get(Arg.OFF);
+    }
+
+    /** An access is atomic if it is one instruction. Of the other calls, only {@code vmlck} is not. */
+    private static boolean isAtomicPerPage(Call call) {
+        boolean oneInstruction = call.len() == 1 && !call.has(Arg.GRANULES) && call.type() != CallType.READ;
+        return call.type().access() ? oneInstruction : call.type() != CallType.VMLCK;
+    }
+
+    /**
+     * Whether two accesses could see an munmap half done. It removes the VMA before the PTEs. In between, an access
+     * that needs the kernel fails, while a later one through a PTE still succeeds.
+     */
+    private static boolean maySeeHalfOfMunmap(Step race) {
+        Call first = race.first();
+        if (first.type() != CallType.MUNMAP && !first.has(Arg.SHRINK)) {
+            return false;
+        }
+        long accessesOfProcess = race.calls().stream()
+                .filter(call -> call.type().access() && call.mm() == first.mm())
+                .count();
+        return accessesOfProcess > 1;
+    }
+
+    /** Whether one call passes through a state that the other could see, and that no order of the two explains. */
+    private static boolean exposesIntermediateState(Call call, Call other) {
+        // open(2) promises no coherence between O_DIRECT and a mapping that is used at the same time.
+        if (call.type() == CallType.FILE_WRITE && call.is(Arg.IO, "direct")) {
+            return true;
+        }
+        if (other.type().invisible()) {
+            return false;
+        }
+        if (call.type() == CallType.MREMAP_FAR) {
+            // The pages are away from their address for a moment.
+            return call.mm() == other.mm();
+        }
+        // The call keeps a reference to a page, and uses it later, when it may no longer be mapped.
+        if (call.type().has(CallFlag.HOLDS_PAGE)) {
+            return true;
+        }
+        if (mayTearGranule(call, other)) {
+            return true;
+        }
+        // A page is zapped before it gets its guard marker, and reads as new in between.
+        boolean isSameProcess = call.mm() == other.mm();
+        if (call.type() == CallType.GUARD_INSTALL && isSameProcess && other.type().access()) {
+            return call.range().overlaps(other.range());
+        }
+        return mayBeRepeatedAfterPartialEffect(call) || (isSameProcess && maySeePartialMremap(call, other));
+    }
+
+    /** Whether {@code call} copies a granule in pieces, and one of the calls writes it. A read may see mixed bytes. */
+    private static boolean mayTearGranule(Call call, Call other) {
+        boolean accessSameGranule = other.type().access() && call.get(Arg.GRANULE) == other.get(Arg.GRANULE);
+        boolean eitherWrites = call.type().takes(Arg.DATA) || other.type().takes(Arg.DATA);
+        return call.type().has(CallFlag.TEARS) && accessSameGranule && eitherWrites;
+    }
+
+    /**
+     * A call that fails after an injected failure is repeated. Its first attempt may have had an effect: an
+     * mmap, for example, may already have unmapped its destination.
+     */
+    private static boolean mayBeRepeatedAfterPartialEffect(Call call) {
+        return call.has(Arg.FAIL_NTH) && !call.type().access() && !call.type().invisible();
+    }
+
+    /** An mremap moves its pages one after the other, so another call may find only some of them moved. */
+    private static boolean maySeePartialMremap(Call call, Call other) {
+        boolean movesSeveralPages = call.type() == CallType.MREMAP && call.len() > 1;
+        boolean mayNoticeMove = !other.type().access() || other.range().overlaps(call.destination());
+        return movesSeveralPages && mayNoticeMove;
+    }
+}
