@@ -54,6 +54,14 @@ public record CaseResult(
     public record FailedRun(Bounds bounds, List<Op> ops, Divergence divergence) {}
 
     static CaseResult skipped(String reason) {
-        return new CaseResult(reason, Map.of(), Map.of(), List.of(), 0, 0, List.of(), null);
+        return new CaseResult(
+                reason,
+                /* outcomes= */ Map.of(),
+                /* limits= */ Map.of(),
+                /* failures= */ List.of(),
+                /* failedRuns= */ 0,
+                /* injectedRuns= */ 0,
+                /* notes= */ List.of(),
+                /* incomplete= */ null);
     }
 }

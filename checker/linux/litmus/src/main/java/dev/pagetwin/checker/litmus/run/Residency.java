@@ -22,7 +22,7 @@ enum Residency {
         this.fact = fact;
     }
 
-    /** The size that a fact names, or null. */
+    /** The size that a test asks for by this name, such as {@code smaps.Rss}, or null. */
     static @Nullable Residency named(String fact) {
         for (Residency size : values()) {
             if (size.fact.equals(fact)) {
@@ -43,9 +43,10 @@ enum Residency {
     }
 
     private static int kilobytes(Machine m, MmId mm, Predicate<Va> counts) {
-        return m.alive(mm)
-                ? KB_PER_PAGE
-                        * (int) m.mm(mm).vmas().keys().stream().filter(counts).count()
-                : 0;
+        if (!m.alive(mm)) {
+            return 0;
+        }
+        long pages = m.mm(mm).vmas().keys().stream().filter(counts).count();
+        return KB_PER_PAGE * (int) pages;
     }
 }

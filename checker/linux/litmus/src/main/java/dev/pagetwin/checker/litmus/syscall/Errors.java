@@ -31,9 +31,9 @@ public final class Errors {
         Vma firstVma = memory.vma(call.mm(), call.va());
         return switch (call.type()) {
             case MMAP -> errorIf(mapsDiskFileWithMte(memory, call), "EINVAL");
-            case MPROTECT -> firstVma.mapped() ? errorIf(call.has(Arg.MTE) && memory.onDisk(firstVma), "EINVAL") : "ENOMEM";
+            case MPROTECT -> mprotectError(memory, call, firstVma);
             case MLOCK, MUNLOCK -> errorIf(!firstVma.mapped() && !memory.hugetlb(), "ENOMEM");
-            case MREMAP -> call.get(Arg.TO) == call.va() && !memory.hugetlb() ? growthError(memory, call, firstVma) : null;
+            case MREMAP -> growthError(memory, call, firstVma);
             case DONTNEED -> errorIf(firstVma.has(Flag.LOCKED), "EINVAL");
             case FREE -> errorIf(firstVma.has(Flag.LOCKED) || firstVma.fileBacked(), "EINVAL");
             case WIPEONFORK -> errorIf(firstVma.fileBacked(), "EINVAL");
@@ -58,12 +58,24 @@ public final class Errors {
                 && memory.all(call.range(), vma -> !vma.mapped());
     }
 
+    private static @Nullable String mprotectError(Memory memory, Call call, Vma firstVma) {
+        if (!firstVma.mapped()) {
+            return "ENOMEM";
+        }
+        return errorIf(call.has(Arg.MTE) && memory.onDisk(firstVma), "EINVAL");
+    }
+
     /** The error of an mremap(2) that grows without {@code MREMAP_MAYMOVE}. */
     private static @Nullable String growthError(Memory memory, Call call, Vma firstVma) {
-        if (!call.has(Arg.GROW) || call.len() > 1) {
+        boolean growsOnePageInPlace = call.get(Arg.TO) == call.va() && call.has(Arg.GROW) && call.len() <= 1;
+        if (!growsOnePageInPlace || memory.hugetlb()) {
             return null;
         }
-        return firstVma.mapped() ? errorIf(memory.vma(call.mm(), call.va() + 1).mapped(), "ENOMEM") : "EFAULT";
+        if (!firstVma.mapped()) {
+            return "EFAULT";
+        }
+        Vma nextVma = memory.vma(call.mm(), call.va() + 1);
+        return errorIf(nextVma.mapped(), "ENOMEM");
     }
 
     /** The error of {@code MADV_REMOVE}. */

@@ -59,8 +59,12 @@ final class Madvise {
         return new Rule(
                 Rule.every(vma -> !vma.mapped() || accepted.test(vma)),
                 Rule.ALWAYS,
-                (memory, call, seen) ->
-                        Rule.returns(memory.all(call.range(), Vma::mapped) ? 0 : -Observation.ENOMEM, memory, seen),
+                Madvise::judgeResult,
                 Rule.eachPage(page -> page.vma().mapped() ? change.apply(page) : page));
+    }
+
+    private static Memory judgeResult(Memory memory, Call call, Observation seen) throws Violation {
+        boolean hasHole = !memory.all(call.range(), Vma::mapped);
+        return Rule.returns(hasHole ? -Observation.ENOMEM : 0, memory, seen);
     }
 }

@@ -48,11 +48,9 @@ public final class Memory {
     /** The state at the start: only the first process exists, it has nothing mapped, and the file holds zeros. */
     public static Memory initial(Call setup) {
         int pages = setup.get(Arg.PAGES);
-        return new Memory(
-                        setup,
-                        Collections.nCopies(PROCESSES, List.of()),
-                        Collections.nCopies(pages, Set.of(Content.ZERO)))
-                .withProcess(/* mm= */ 0, Collections.nCopies(pages, Page.HOLE));
+        List<List<Page>> noProcesses = Collections.nCopies(PROCESSES, List.of());
+        List<Set<Content>> zeroFile = Collections.nCopies(pages, Set.of(Content.ZERO));
+        return new Memory(setup, noProcesses, zeroFile).withProcess(/* mm= */ 0, Collections.nCopies(pages, Page.HOLE));
     }
 
     public Call setup() {

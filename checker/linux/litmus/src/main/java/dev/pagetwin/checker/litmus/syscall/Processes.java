@@ -4,23 +4,23 @@ import dev.pagetwin.checker.litmus.syscall.page.Page;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.List;
 
-/** {@code fork} ({@code dup_mmap}) and {@code exit} ({@code exit_mmap}). */
+/** The {@link Rule}s of {@code fork} ({@code dup_mmap}) and {@code exit} ({@code exit_mmap}). */
 final class Processes {
 
     /** The child inherits VMAs, data and tags, but no mlock, pin or userfaultfd registration. */
-    static final Rule FORK = Rule.changing(
-                    Rule.ALWAYS,
-                    (memory, call) -> memory.withProcess(
-                            call.get(Arg.CHILD),
-                            memory.process(call.mm()).stream()
-                                    .map(Processes::inherited)
-                                    .toList()))
+    static final Rule FORK = Rule.changing(Rule.ALWAYS, Processes::fork)
             .limitedTo((memory, call) -> !memory.alive(call.get(Arg.CHILD)));
 
     /** The process and its mappings are gone. The file keeps its content. */
     static final Rule EXIT = Rule.changing(Rule.ALWAYS, (memory, call) -> memory.withProcess(call.mm(), List.of()));
 
     private Processes() {}
+
+    private static Memory fork(Memory memory, Call call) {
+        List<Page> childPages =
+                memory.process(call.mm()).stream().map(Processes::inherited).toList();
+        return memory.withProcess(call.get(Arg.CHILD), childPages);
+    }
 
     private static Page inherited(Page page) {
         if (page.vma().has(Flag.DONTFORK)) {

@@ -98,9 +98,9 @@ public record SyscallOracle(List<Memory> states) {
      * race with a truncation. Even then it must never return wrong contents.
      */
     private static boolean mayFail(Memory memory, Step step, Call call) {
-        return call.has(Arg.FAIL_NTH)
-                || memory.setup().has(Arg.IO_ERRORS)
-                || memory.setup().has(Arg.LIMIT)
-                || step.race() && step.calls().stream().anyMatch(other -> other.type() == CallType.TRUNCATE);
+        if (!Rule.noShortage(memory, call)) {
+            return true;
+        }
+        return step.race() && step.calls().stream().anyMatch(other -> other.type() == CallType.TRUNCATE);
     }
 }

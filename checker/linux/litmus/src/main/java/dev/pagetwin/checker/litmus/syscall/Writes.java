@@ -37,7 +37,8 @@ final class Writes {
     /** Whether ptrace may write the tags of a page. It may also force a write to a read-only private page. */
     static boolean pokeable(Memory memory, Call call) {
         Vma vma = memory.vma(call.mm(), call.va());
-        return Reads.showsTags(vma) && (vma.has(Flag.WRITE) || !vma.shared() && !memory.hugetlb());
+        boolean canForceWrite = !vma.shared() && !memory.hugetlb();
+        return Reads.showsTags(vma) && (vma.has(Flag.WRITE) || canForceWrite);
     }
 
     private static Memory write(Memory before, Call call, Observation seen) throws Violation {
@@ -59,7 +60,7 @@ final class Writes {
     static Memory written(Memory memory, Range pageRange, Set<Value> values, UnaryOperator<Content> change) {
         Vma vma = memory.page(pageRange).vma();
         if (vma.shared()) {
-            return memory.set(pageRange, i -> new Page(vma, values)).writeFile(vma.offset(), 1, change);
+            return memory.set(pageRange, i -> new Page(vma, values)).writeFile(vma.offset(), /* len= */ 1, change);
         }
         Set<Content> contents = Sets.flatMap(values, value -> memory.contents(vma, value));
         return memory.set(
@@ -72,13 +73,12 @@ final class Writes {
         if (call.type() == CallType.DIRECT_READ || call.is(Arg.IO, "direct")) {
             return content -> content.with(
                     Field.DATA,
-                    0,
+                    /* first= */ 0,
                     Content.GRANULES,
                     granule -> granule == call.get(Arg.GRANULE) ? call.get(Arg.DATA) : 0);
         }
-        boolean tags = call.type().takes(Arg.TAG);
+        Field field = call.type().takes(Arg.TAG) ? Field.TAG : Field.DATA;
         IntUnaryOperator value = granule -> call.written(i, granule);
-        return content ->
-                content.with(tags ? Field.TAG : Field.DATA, call.get(Arg.GRANULE), call.get(Arg.GRANULES), value);
+        return content -> content.with(field, call.get(Arg.GRANULE), call.get(Arg.GRANULES), value);
     }
 }

@@ -40,17 +40,17 @@ public record Page(Vma vma, Set<Value> values) {
     /** The page after {@code zap_pte_range}. In shmem and hugetlb, a PTE marker may keep the write protection. */
     public Page zapped() {
         Page fresh = fresh(vma.with(Vma.Flag.PINNED, false));
-        boolean marker = (vma.fileBacked() || vma.has(Vma.Flag.HUGETLB)) && Sets.any(values, Value::writeProtected);
-        return marker ? fresh.or(Set.of(Value.fresh(vma).protect(true))) : fresh;
+        boolean mayLeaveMarker = (vma.fileBacked() || vma.has(Vma.Flag.HUGETLB)) && Sets.any(values, Value::writeProtected);
+        return mayLeaveMarker ? fresh.or(Set.of(Value.fresh(vma).protect(true))) : fresh;
     }
 
     /** The page without its userfaultfd registration, as in a child after fork, or after mremap. */
     public Page unregistered() {
-        // The write protection is certain to be cleared only in a VMA with UFFD_WP. Elsewhere it may also stay.
-        return with(Vma.Flag.UFFD_MISSING, false)
+        Page cleared = with(Vma.Flag.UFFD_MISSING, false)
                 .with(Vma.Flag.UFFD_WP, false)
                 .with(Vma.Flag.UFFD_MINOR, false)
-                .map(value -> value.protect(false))
-                .or(vma.has(Vma.Flag.UFFD_WP) ? Set.of() : values);
+                .map(value -> value.protect(false));
+        // The write protection is certain to be cleared only in a VMA with UFFD_WP. Elsewhere it may also stay.
+        return vma.has(Vma.Flag.UFFD_WP) ? cleared : cleared.or(values);
     }
 }
