@@ -75,7 +75,7 @@ public final class AnyCalls {
                 Call call = form.with(Arg.DATA, data)
                         .with(Arg.TAG, tag)
                         .with(Arg.SWAP, programInFile.setup().get(Arg.SWAP));
-                forms.add(type.access() ? call.with(Arg.GRANULE, granule) : call);
+                forms.add(type.isMemoryAccess() ? call.with(Arg.GRANULE, granule) : call);
             }
         }
     }
@@ -123,7 +123,7 @@ public final class AnyCalls {
         Set<Range> ranges = candidateRanges(memory);
         // The number of a process that does not exist yet, as the child of a fork.
         int unusedProcess = IntStream.range(1, Memory.PROCESSES)
-                .filter(mm -> !memory.alive(mm))
+                .filter(mm -> !memory.isAlive(mm))
                 .findFirst()
                 .orElse(0);
         for (Call form : forms) {
@@ -154,7 +154,7 @@ public final class AnyCalls {
         }
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
             for (Call call : programInFile.calls()) {
-                if (memory.alive(mm) && call.type() != CallType.OBSERVE) {
+                if (memory.isAlive(mm) && call.type() != CallType.OBSERVE) {
                     ranges.add(new Range(mm, call.va(), call.len()));
                 }
             }
@@ -166,7 +166,7 @@ public final class AnyCalls {
     private static List<Range> mappedRanges(Memory memory) {
         List<Range> ranges = new ArrayList<>();
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
-            if (!memory.alive(mm)) {
+            if (!memory.isAlive(mm)) {
                 continue;
             }
             int start = 0;

@@ -62,7 +62,7 @@ public record AnyChoice(List<Call> chosenCalls, List<Integer> programIndexes) {
     static String text(Call call) {
         return call.type().args().stream()
                 .filter(call::has)
-                .map(arg -> " " + arg.text() + "=" + call.word(arg))
+                .map(arg -> " " + arg.text() + "=" + call.valueText(arg))
                 .collect(Collectors.joining("", call.type().text(), ""));
     }
 

@@ -62,7 +62,7 @@ final class AnyExpander {
         @Nullable
         Prefix thenIfDefined(Call call, boolean isChosen) {
             // Predict the call's effect as if it raced with nothing.
-            Memory after = new Step(call.with(Arg.RACE, 0)).predict(memory);
+            Memory after = new Step(call.with(Arg.RACE, 0)).predictVmas(memory);
             return after == null
                     ? null
                     : new Prefix(after, append(calls, call), isChosen ? append(chosen, call) : chosen, lineStarts);
@@ -126,7 +126,7 @@ final class AnyExpander {
             Call call = caseInFile.program().calls().get(line);
             // Recompute the error that this call is expected to return, because the chosen calls have changed the
             // state.
-            Call withError = prefix.memory.unchecked() ? call : Errors.expecting(prefix.memory, call);
+            Call withError = prefix.memory.isUnchecked() ? call : Errors.withDocumentedError(prefix.memory, call);
             Prefix longer = prefix.thenIfDefined(withError, /* isChosen= */ false);
             // A call of the file that is no longer defined is dropped.
             if (longer != null) {
@@ -207,7 +207,7 @@ final class AnyExpander {
     }
 
     private boolean fileHasUndefinedCalls() {
-        return !caseInFile.program().defined().equals(caseInFile.program());
+        return !caseInFile.program().withoutUndefinedCalls().equals(caseInFile.program());
     }
 
     /** The case for an expanded program. Every index of a call in the file becomes its index in the program. */

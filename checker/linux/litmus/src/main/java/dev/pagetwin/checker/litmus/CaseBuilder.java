@@ -6,7 +6,7 @@ import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Errors;
-import dev.pagetwin.checker.litmus.syscall.Limits;
+import dev.pagetwin.checker.litmus.syscall.ExecutorLimits;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Step;
@@ -89,7 +89,7 @@ final class CaseBuilder {
         if (!setupGivesPages) {
             setup = setup.with(Arg.PAGES, defaultPages(setup, calls));
         }
-        String conflict = Limits.conflict(setup);
+        String conflict = ExecutorLimits.describeSetupConflict(setup);
         if (conflict != null) {
             throw setupLine.get(0).mistake(conflict);
         }
@@ -126,12 +126,12 @@ final class CaseBuilder {
             }
             checkArguments(call, i, memory);
             // Predict the error of a call that must fail, unless the test names the error or results are unchecked.
-            boolean needsExpectedError = !memory.unchecked() && !call.has(Arg.ERROR);
-            Call withError = needsExpectedError ? Errors.expecting(memory, call) : call;
+            boolean needsExpectedError = !memory.isUnchecked() && !call.has(Arg.ERROR);
+            Call withError = needsExpectedError ? Errors.withDocumentedError(memory, call) : call;
             // The predicted state after the call, or null if the call is undefined. race=0 makes the call run alone.
-            Memory after = new Step(withError.with(Arg.RACE, 0)).predict(memory);
+            Memory after = new Step(withError.with(Arg.RACE, 0)).predictVmas(memory);
             if (after == null) {
-                Program upToHere = new Program(memory.setup(), checked).then(List.of(call));
+                Program upToHere = new Program(memory.setup(), checked).followedBy(List.of(call));
                 throw UndefinedCallError.atLastCall(upToHere, this::lineOf);
             }
             checked.add(withError);
@@ -145,7 +145,7 @@ final class CaseBuilder {
      */
     private int firstLiveProcess(Memory memory, int index) {
         return IntStream.range(0, Memory.PROCESSES)
-                .filter(memory::alive)
+                .filter(memory::isAlive)
                 .findFirst()
                 .orElseThrow(() -> lineOf(index).mistake("any needs a process, and the last one has exited"));
     }
@@ -154,7 +154,7 @@ final class CaseBuilder {
     private void checkArguments(Call call, int index, Memory memory) {
         LitmusWord line = lineOf(index);
         line.rejectUnless(call.type() != CallType.SETUP, "a call such as mmap");
-        line.rejectUnless(memory.alive(call.mm()), "a process that exists; fork child=B creates B");
+        line.rejectUnless(memory.isAlive(call.mm()), "a process that exists; fork child=B creates B");
         line.rejectUnless(call.get(Arg.SHRINK) < call.len(), "shrink= below len=");
         line.rejectUnless(
                 !call.has(Arg.MOVE) || !call.is(Arg.VIA, "migrate_pages"),
@@ -179,7 +179,7 @@ final class CaseBuilder {
                 Call call = program.calls().get(i);
                 LitmusWord line = lineOf(i);
                 boolean inSecondThread = i > first;
-                if (step.race() && call.type() == CallType.OBSERVE) {
+                if (step.isRace() && call.type() == CallType.OBSERVE) {
                     throw line.mistake("observe must come before or after the race");
                 }
                 line.rejectUnless(!call.has(Arg.RESUME) || inSecondThread, "resume= on a call of the second thread");
@@ -189,7 +189,7 @@ final class CaseBuilder {
                         "resume-flush= on a call of the second thread, after setup cpus=2");
             }
             // Check the program up to the end of this step.
-            boolean cannotRace = step.race() && Variant.runnableFormOrNull(program.first(end)) == null;
+            boolean cannotRace = step.isRace() && Variant.runnableFormOrNull(program.firstCalls(end)) == null;
             if (cannotRace) {
                 throw lineOf(first)
                         .unexpected("calls that can race: those of the second thread are in one process that exists,"

@@ -189,7 +189,7 @@ record ClaimParser(
         if (fact.type() == Fact.Type.RESULT && Variant.isRetriedAfterInjectedFailure(program, call)) {
             // If unchecked=yes would prevent the repetition, say so in the message.
             String onKernels =
-                    Variant.isRetriedAfterInjectedFailure(program.unchecked(), call) ? "" : " (on a kernel, not with setup unchecked=yes)";
+                    Variant.isRetriedAfterInjectedFailure(program.asUnchecked(), call) ? "" : " (on a kernel, not with setup unchecked=yes)";
             throw word.unexpected("a fact of a later call: " + call.type().text()
                     + " is repeated if fail-nth has failed it" + onKernels);
         }

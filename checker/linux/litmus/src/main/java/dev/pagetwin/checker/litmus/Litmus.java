@@ -103,7 +103,7 @@ public record Litmus(
             long callsFromFile = anyChoice.programIndexes().stream()
                     .filter(index -> index != Program.NO_CALL)
                     .count();
-            return program.first((int) callsFromFile + anyChoice.chosenCalls().size());
+            return program.firstCalls((int) callsFromFile + anyChoice.chosenCalls().size());
         }
 
         /**

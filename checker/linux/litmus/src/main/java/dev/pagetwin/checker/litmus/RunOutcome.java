@@ -63,7 +63,7 @@ public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
     /** The names of the facts that a call shows even if the test does not ask for them. A killed call shows none. */
     public static List<String> factNamesShownBy(Call call) {
         List<String> names = new ArrayList<>(List.of(RESULT));
-        if (call.type().access()) {
+        if (call.type().isMemoryAccess()) {
             names.add(SIGNAL);
             fieldsReadBy(call).forEach(field -> names.add(Output.lower(field)));
         } else if (call.is(Arg.VIEW, "each") || call.type() == CallType.OBSERVE && !call.has(Arg.VIEW)) {

@@ -4,7 +4,7 @@ import java.util.function.IntFunction;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.Limits;
+import dev.pagetwin.checker.litmus.syscall.ExecutorLimits;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,7 +65,7 @@ final class UndefinedCallError {
             }
             for (String value : arg.words()) {
                 Program edited = programWith.apply(call.with(arg, value));
-                if (Limits.consistent(edited.setup()) && isFullyDefined(edited)) {
+                if (ExecutorLimits.isConsistentSetup(edited.setup()) && isFullyDefined(edited)) {
                     arguments.add(arg.text() + "=" + value);
                     break;
                 }
@@ -76,6 +76,6 @@ final class UndefinedCallError {
 
     private static boolean isFullyDefined(Program program) {
         // defined() drops the calls that are undefined.
-        return program.equals(program.defined());
+        return program.equals(program.withoutUndefinedCalls());
     }
 }

@@ -24,17 +24,17 @@ public record Variant(Program program, List<Integer> callNumbers, int sweptDelay
      * {@code unchecked=yes}. Null if that does not help either.
      */
     public static @Nullable Program runnableFormOrNull(Program program) {
-        if (program.defined().equals(program)) {
+        if (program.withoutUndefinedCalls().equals(program)) {
             return program;
         }
-        Program unchecked = program.unchecked();
-        return unchecked.defined().equals(unchecked) ? unchecked : null;
+        Program unchecked = program.asUnchecked();
+        return unchecked.withoutUndefinedCalls().equals(unchecked) ? unchecked : null;
     }
 
     /** Whether a call is made a second time if its injected allocation failure has made it fail. */
     public static boolean isRetriedAfterInjectedFailure(Program program, Call call) {
         return call.has(Arg.FAIL_NTH)
-                && !call.type().invisible()
+                && !call.type().isInvisibleToProcess()
                 && (!program.uses(Arg.UNCHECKED) || call.type() == CallType.FORK);
     }
 
@@ -65,7 +65,7 @@ public record Variant(Program program, List<Integer> callNumbers, int sweptDelay
 
     /** The calls before the preempted one. */
     public Program callsBeforeSweptDelay() {
-        return program.first(sweptDelayCall);
+        return program.firstCalls(sweptDelayCall);
     }
 
     public boolean hasOutcome() {

@@ -187,7 +187,7 @@ class LitmusTest {
         List<Program> programs =
                 parse(test).cases().stream().map(Litmus.Case::program).toList();
         assertThat(programs)
-                .allMatch(program -> program.equals(program.defined()))
+                .allMatch(program -> program.equals(program.withoutUndefinedCalls()))
                 .extracting(Program::calls)
                 .contains(Program.parse("setup; " + expected).calls());
     }
@@ -198,7 +198,7 @@ class LitmusTest {
             Litmus.Case testCase =
                     parse(setup + "; mmap len=4; reclaim len=256").cases().get(0);
             assertThat(testCase.program().setup().get(Arg.PAGES)).isEqualTo(4);
-            assertThat(testCase.program().defined()).isEqualTo(testCase.program());
+            assertThat(testCase.program().withoutUndefinedCalls()).isEqualTo(testCase.program());
         }
     }
 

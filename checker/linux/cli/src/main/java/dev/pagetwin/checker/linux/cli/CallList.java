@@ -38,7 +38,7 @@ final class CallList {
         CallType type = row.type();
         List<String> parts = new ArrayList<>();
         parts.add(type.text() + (row.manPage().isEmpty() ? "" : ", see " + row.manPage()));
-        parts.add(row.meaning() + (type.invisible() ? " (no visible effect)" : ""));
+        parts.add(row.meaning() + (type.isInvisibleToProcess() ? " (no visible effect)" : ""));
         type.args().stream().filter(arg -> !Arg.COMMON.contains(arg)).forEach(arg -> parts.add(argumentLine(arg)));
         return parts;
     }
@@ -61,7 +61,7 @@ final class CallList {
                 arguments.put(arg.text(), new ArgumentJson(values(arg), arg.meaning()));
             }
             return new CallJson(
-                    row.type().text(), row.meaning(), row.manPage(), row.type().invisible(), arguments);
+                    row.type().text(), row.meaning(), row.manPage(), row.type().isInvisibleToProcess(), arguments);
         }
     }
 

@@ -99,7 +99,7 @@ final class StateList {
             return List.of();
         }
         Program program =
-                space.program(space.observation(/* withCounters= */ false)).then(space.readBack());
+                space.program(space.observation(/* withCounters= */ false)).followedBy(space.readBack());
         // The program pauses at its end. If it did not get that far, the state could not be built.
         Outcome outcome = runner.pauseAfter(null, program);
         return outcome.isPaused()

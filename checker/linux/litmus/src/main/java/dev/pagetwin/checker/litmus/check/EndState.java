@@ -38,7 +38,7 @@ final class EndState {
             return List.of();
         }
         List<Call> observeCalls = observeAllMappedPages(program);
-        CaseResult result = runner.run(test, first.withProgram(program.then(observeCalls)));
+        CaseResult result = runner.run(test, first.withProgram(program.followedBy(observeCalls)));
         List<Map.Entry<RunOutcome, CaseResult.Runs>> outcomes = result.outcomes().entrySet().stream()
                 .filter(outcome -> !test.breaksAssumption(first, first.anyChoice().renumberedAsInFile(outcome.getKey())))
                 .toList();
@@ -67,7 +67,7 @@ final class EndState {
     private static List<Call> observeAllMappedPages(Program program) {
         Memory memory = Memory.initial(program.setup());
         for (Step step : Variant.withoutRaces(program).steps()) {
-            memory = Objects.requireNonNullElse(step.predict(memory), memory);
+            memory = Objects.requireNonNullElse(step.predictVmas(memory), memory);
         }
         return AnyCalls.onAllPages(memory, Call.of(CallType.OBSERVE).with(Arg.VIEW, "each"));
     }
@@ -83,7 +83,7 @@ final class EndState {
             List<String> cells = new PageCells(outcome, call, first).cells();
             if (page == observe.len() || !cells.equals(new PageCells(outcome, call, page).cells())) {
                 String last = page - first > 1 ? ".." + (observe.va() + page - 1) : "";
-                String pages = observe.word(Arg.MM) + " " + (observe.va() + first) + last;
+                String pages = observe.valueText(Arg.MM) + " " + (observe.va() + first) + last;
                 table.row(pages, cells.get(0), cells.get(1), cells.get(2));
                 first = page;
             }

@@ -180,7 +180,7 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
 
     /** The byte or tag that the call writes to one granule of a page. */
     private int valueWritten(Va va, int granule) {
-        return call.written(va.index() - call.va(), granule);
+        return call.valueWritten(va.index() - call.va(), granule);
     }
 
     /** What the call writes to a page, as one of the few data values that a page of the model can have. */

@@ -117,7 +117,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
         for (Arg arg : call.type().args()) {
             boolean differsFromDefault = call.has(arg);
             if (differsFromDefault && !SUPPORTED_ARGS.contains(arg)) {
-                String written = arg.text() + "=" + call.word(arg);
+                String written = arg.text() + "=" + call.valueText(arg);
                 if (!SUPPORTED_VALUES.contains(written)) {
                     return unsupported(call.type().text() + " " + written);
                 }

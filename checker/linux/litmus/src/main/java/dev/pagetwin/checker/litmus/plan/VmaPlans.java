@@ -60,7 +60,7 @@ final class VmaPlans {
 
     /** The protection that the call's argument {@code prot} asks for. */
     static Prot requestedProt(Call call) {
-        return Prot.valueOf(call.word(Arg.PROT).toUpperCase(Locale.ROOT));
+        return Prot.valueOf(call.valueText(Arg.PROT).toUpperCase(Locale.ROOT));
     }
 
     /** mmap with {@code MAP_FIXED}, which first unmaps the range. */

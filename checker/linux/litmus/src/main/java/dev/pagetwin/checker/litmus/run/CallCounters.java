@@ -132,7 +132,7 @@ final class CallCounters {
             if (!isCounted(name)) {
                 continue;
             }
-            String value = limits.valueOf(name, valueOf(name), /* isInSwap= */ false);
+            String value = limits.valueOrUnknown(name, valueOf(name), /* isInSwap= */ false);
             if (value.equals(RunOutcome.UNKNOWN)) {
                 unknownCounters.add(name);
             }
@@ -145,16 +145,16 @@ final class CallCounters {
      */
     private void addSmapsSizes(Machine m, int sign) {
         for (String name : askedFacts) {
-            Residency size = Residency.named(name);
+            SmapsSize size = SmapsSize.named(name);
             if (size != null) {
-                counters.merge(name, sign * size.in(m, MmId.of(mm)), Integer::sum);
+                counters.merge(name, sign * size.kilobytesOf(m, MmId.of(mm)), Integer::sum);
             }
         }
     }
 
     /** Whether the model has a counter of this name. */
     private static boolean isCounted(String name) {
-        return COUNTERS.contains(name) || Residency.named(name) != null;
+        return COUNTERS.contains(name) || SmapsSize.named(name) != null;
     }
 
     /** Whether the call has done anything that this counter counts. */

@@ -82,7 +82,7 @@ final class CallFacts {
      * @param isInSwap whether the fact is about a page in swap
      */
     private void addFact(String name, String value, boolean isInSwap) {
-        facts.add(name, askedFacts.contains(name) ? limits.valueOf(name, value, isInSwap) : value);
+        facts.add(name, askedFacts.contains(name) ? limits.valueOrUnknown(name, value, isInSwap) : value);
     }
 
     /** Adds the facts of each page of an {@code observe} call. */

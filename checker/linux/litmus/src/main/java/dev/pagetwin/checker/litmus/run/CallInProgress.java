@@ -20,8 +20,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * A call that is being executed on the model, one operation at a time. It holds what is left of the call's
  * {@link Plan}, which lists the operations that Linux takes for the call. A <em>move</em> either takes the next
- * operation (a <em>step</em>), or has no operation and ends the call. The caller asks for the possible {@link #moves},
- * and makes one of them with {@link #make}, until the call returns. Litmus tests, step files and the live web page all
+ * operation (a <em>step</em>), or has no operation and ends the call. The caller asks for the possible {@link #possibleMoves},
+ * and makes one of them with {@link #makeMove}, until the call returns. Litmus tests, step files and the live web page all
  * use this class.
  */
 public final class CallInProgress {
@@ -37,18 +37,18 @@ public final class CallInProgress {
     /**
      * A call on a machine that was not set up by a litmus test. Its faults take folios of the machine's largest size.
      */
-    public static CallInProgress on(Bounds bounds, Call call, KernelChoices kernelChoices) {
+    public static CallInProgress forBounds(Bounds bounds, Call call, KernelChoices kernelChoices) {
         FolioSizes sizes = new FolioSizes(bounds.order(), /* smaller= */ false, /* pmd= */ false);
         return new CallInProgress(new CallPlans(sizes, /* shownGranules= */ List.of(0)).of(call), kernelChoices);
     }
 
     /** The ways to go on from a state. There is none if the call waits, or one of its steps is not possible. */
-    public List<PlanMove> moves(Machine m) {
+    public List<PlanMove> possibleMoves(Machine m) {
         return remainingPlan.nextMoves(m, kernelChoices).stream().filter(move -> !move.isWaiting()).toList();
     }
 
-    /** Makes one of the {@link #moves} in a run. */
-    public void make(PlanMove move, LiveRun run) {
+    /** Makes one of the {@link #possibleMoves} in a run. */
+    public void makeMove(PlanMove move, LiveRun run) {
         Op op = advance(move);
         if (op == null) {
             // The call returns. A large run skips the state comparison after each step, so catch up on it now.
@@ -83,7 +83,7 @@ public final class CallInProgress {
      */
     public @Nullable PlanMove finishIn(LiveRun run) {
         return finish(run.machine(), (move, before) -> {
-            make(move, run);
+            makeMove(move, run);
             return run.isOver() ? null : run.machine();
         });
     }
@@ -104,7 +104,7 @@ public final class CallInProgress {
     private @Nullable PlanMove finish(Machine start, BiFunction<PlanMove, Machine, @Nullable Machine> stateAfter) {
         Machine state = start;
         while (state != null) {
-            PlanMove move = moves(state).stream().findFirst().orElse(null);
+            PlanMove move = possibleMoves(state).stream().findFirst().orElse(null);
             if (move == null || move.op() == null || move.isUnsupported()) {
                 return move;
             }

@@ -42,7 +42,7 @@ final class CaseBounds {
      * The simplest machine on which the design can run the program. It has contpte (arm64's contiguous PTEs) in two
      * cases: the program has large folios and the design allows contpte, or the design cannot run without it.
      */
-    static Bounds fitting(Program program, Design design) throws ModelLacks {
+    static Bounds fitting(Program program, Design design) throws UnsupportedByModel {
         Bounds basic = basicBounds(program, design);
         Bounds withoutContpte = design.managesTagStorage() ? withTagStorage(basic) : basic;
         Bounds withContpte = withoutContpte.withCont(CONT_PTES);
@@ -58,12 +58,12 @@ final class CaseBounds {
     }
 
     /** A machine without contpte and without dynamic tag storage. */
-    private static Bounds basicBounds(Program program, Design design) throws ModelLacks {
+    private static Bounds basicBounds(Program program, Design design) throws UnsupportedByModel {
         ProgramDemand demand = new ProgramDemand(program);
         int order = demand.order;
         int framesPerNode = framesPerNode(demand);
         if (demand.mappedPages > framesPerNode || demand.filePages > CallPlans.MAX_FILE_PAGES) {
-            throw new ModelLacks("room for " + Math.max(demand.filePages, demand.mappedPages) + " pages");
+            throw new UnsupportedByModel("room for " + Math.max(demand.filePages, demand.mappedPages) + " pages");
         }
         int addresses = Math.min(Va.MAX, demand.addresses + addressesForOverlappingMremap(program, order));
         int slots = program.setup().is(Arg.SWAP, "one-slot") ? 1 : slotsFor(framesPerNode, order);
@@ -123,12 +123,12 @@ final class CaseBounds {
      * The model's swap settings, for the test's kind of swap device. The swap slot cache is off, so that a freed slot
      * is the next one to be used.
      */
-    private static Profile profile(Call setup, Design design) throws ModelLacks {
+    private static Profile profile(Call setup, Design design) throws UnsupportedByModel {
         boolean asynchronous = setup.is(Arg.SWAP, "loop") || setup.is(Arg.SWAP, "file");
         Profile.Device device = asynchronous ? Profile.Device.ASYNC : Profile.Device.SYNC;
         Profile profile = design.profile(new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, device));
         if (profile.device() != device) {
-            throw new ModelLacks("setup swap=" + setup.word(Arg.SWAP) + " with the design " + design.name());
+            throw new UnsupportedByModel("setup swap=" + setup.valueText(Arg.SWAP) + " with the design " + design.name());
         }
         return profile;
     }
@@ -137,12 +137,12 @@ final class CaseBounds {
      * Adds dynamic tag storage at the start of each node. Untagged pages are allocated there first, and so have to move
      * when a tagged page needs the block.
      */
-    private static Bounds withTagStorage(Bounds basic) throws ModelLacks {
+    private static Bounds withTagStorage(Bounds basic) throws UnsupportedByModel {
         // Each node gets as many tag pages as it had frames before, and STORAGE_RATIO data pages for each tag page.
         int tagPages = basic.pages() / NODES;
         int framesPerNode = (1 + STORAGE_RATIO) * tagPages;
         if (NODES * framesPerNode > Pfn.MAX) {
-            throw new ModelLacks("room for the tag storage of " + basic.pages() + " pages");
+            throw new UnsupportedByModel("room for the tag storage of " + basic.pages() + " pages");
         }
         int dataPages = framesPerNode - tagPages;
         List<Region> regions = new ArrayList<>();

@@ -33,7 +33,7 @@ public record CaseResult(
         @Nullable String incomplete) {
     /** The releases whose policies the runs follow. */
     public static final List<String> RELEASES =
-            ReleaseChoice.RELEASES.stream().map(ReleaseChoice::number).toList();
+            CaseKernelChoices.RELEASES.stream().map(CaseKernelChoices::number).toList();
 
     /**
      * The runs that have one outcome.

@@ -54,7 +54,7 @@ final class CaseRun {
 
     private final Decisions decisions;
     /** Answers the calls' questions about Linux's release and policy. */
-    private final ReleaseChoice kernelChoices;
+    private final CaseKernelChoices kernelChoices;
     /** The kernel settings that calls can change, such as the folio sizes. */
     private final GuestSettings settings;
     /** The known differences between the model and Linux that this run has met. */
@@ -69,13 +69,13 @@ final class CaseRun {
         this.calls = testCase.program().calls();
         this.run = run;
         this.decisions = decisions;
-        this.kernelChoices = new ReleaseChoice(decisions, testCase.program().setup(), limits);
+        this.kernelChoices = new CaseKernelChoices(decisions, testCase.program().setup(), limits);
         this.settings = new GuestSettings(testCase.program());
         this.recorder = new CaseRunRecorder(testCase, run, effects, data, kernelChoices, settings, limits);
     }
 
     /** Makes all calls, and returns the outcome. The outcome means nothing if the design has failed on the way. */
-    RunOutcome makeCalls() throws ModelLacks {
+    RunOutcome makeCalls() throws UnsupportedByModel {
         int first = 0;
         while (first < calls.size()) {
             // A call with race=N races with the next N calls.
@@ -88,7 +88,7 @@ final class CaseRun {
     }
 
     /** Runs two threads until both are done. Outside a race, the second thread has no calls. */
-    private void interleave(CallingThread first, CallingThread second) throws ModelLacks {
+    private void interleave(CallingThread first, CallingThread second) throws UnsupportedByModel {
         CallingThread running = first;
         boolean hasStarted = false;
         while (!(first.isDone() && second.isDone()) && !run.isOver()) {
@@ -102,7 +102,7 @@ final class CaseRun {
             }
             if (moves.isEmpty()) {
                 CallingThread blocked = running.isDone() ? other : running;
-                throw new ModelLacks("a way to go on with " + calls.get(blocked.callIndex));
+                throw new UnsupportedByModel("a way to go on with " + calls.get(blocked.callIndex));
             }
             hadChoiceOfReadahead |= moves.size() > 1 && moves.stream().anyMatch(move -> move.op() instanceof Readahead);
             boolean switchWouldPreempt = hasStarted && ownMoveCount > 0;
@@ -144,7 +144,7 @@ final class CaseRun {
         if (!thread.isDone()) {
             // Only the call with fail-nth=* may get an injected failure, and only one.
             kernelChoices.allowFailure(thread.callIndex == testCase.sweptFailureCall() && !recorder.hasInjectedFailure());
-            moves.addAll(callOf(thread).moves(run.machine()));
+            moves.addAll(callOf(thread).possibleMoves(run.machine()));
         }
         return moves;
     }
@@ -155,7 +155,7 @@ final class CaseRun {
         return current != null ? current : new CallInProgress(settings.plans().of(calls.get(thread.callIndex)), kernelChoices);
     }
 
-    private void makeMove(CallingThread thread, PlanMove move) throws ModelLacks {
+    private void makeMove(CallingThread thread, PlanMove move) throws UnsupportedByModel {
         recorder.noteRemarks(thread.callIndex, move);
         if (thread.current == null) {
             recorder.beginCall(thread.callIndex);
@@ -167,7 +167,7 @@ final class CaseRun {
             thread.current = current;
         } else {
             // A move without an operation ends the call.
-            current.make(move, run);
+            current.makeMove(move, run);
             recorder.endCall(thread.callIndex);
             thread.callIndex++;
             thread.current = null;
@@ -191,11 +191,11 @@ final class CaseRun {
 
     /** The release whose policy the run has followed, such as {@code 6.12}. Empty if the run never had to choose. */
     String release() {
-        return kernelChoices.chosen();
+        return kernelChoices.chosenReleaseNumber();
     }
 
     /** For each limit that the run has met, the names of the facts that it has made unknown. */
     Map<ModelLimit, Set<String>> limits() {
-        return limits.hidden();
+        return limits.unknownFactsByLimit();
     }
 }

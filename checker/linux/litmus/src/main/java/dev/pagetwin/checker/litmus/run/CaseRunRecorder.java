@@ -33,7 +33,7 @@ final class CaseRunRecorder {
     /** Notes, over all runs of the case, which settings have had an effect. */
     private final SetupEffects effects;
 
-    private final ReleaseChoice kernelChoices;
+    private final CaseKernelChoices kernelChoices;
     private final GuestSettings settings;
     private final ReachedLimits limits;
 
@@ -52,7 +52,7 @@ final class CaseRunRecorder {
             LiveRun run,
             SetupEffects effects,
             DataValues data,
-            ReleaseChoice kernelChoices,
+            CaseKernelChoices kernelChoices,
             GuestSettings settings,
             ReachedLimits limits) {
         this.testCase = testCase;
@@ -69,7 +69,7 @@ final class CaseRunRecorder {
     }
 
     /** Records what a move of a call reports, such as the call's result. */
-    void noteRemarks(int callIndex, PlanMove move) throws ModelLacks {
+    void noteRemarks(int callIndex, PlanMove move) throws UnsupportedByModel {
         for (Remark remark : move.remarks()) {
             noteRemark(remark);
             factsByCall.get(callIndex).add(remark);
@@ -77,9 +77,9 @@ final class CaseRunRecorder {
     }
 
     /** Acts on what a plan reports about the run itself: a lacking feature, an injected failure, or a limit. */
-    private void noteRemark(Remark remark) throws ModelLacks {
+    private void noteRemark(Remark remark) throws UnsupportedByModel {
         if (remark.kind() == Remark.Kind.LACKS) {
-            throw new ModelLacks(remark.value());
+            throw new UnsupportedByModel(remark.value());
         }
         if (remark.kind() == Remark.Kind.INJECTED && !hasInjectedFailure) {
             hasInjectedFailure = true;
@@ -97,15 +97,15 @@ final class CaseRunRecorder {
     }
 
     /** Takes the operation of a move, and tells the trackers about it. */
-    void takeOperation(int callIndex, CallInProgress current, PlanMove move, Op op) throws ModelLacks {
+    void takeOperation(int callIndex, CallInProgress current, PlanMove move, Op op) throws UnsupportedByModel {
         Machine before = run.machine();
-        settings.check(op, before);
+        settings.requireSettingsIrrelevant(op, before);
         // Linux may read pages of different folios back as one large folio, depending on their swap slots.
         if (op instanceof SwapIn.Lookup fault
                 && slotOrigins.mayJoinFolios(fault, before, settings.plans().sizes())) {
             limits.add(PlanLimit.ORDER_OF_SLOTS);
         }
-        current.make(move, run);
+        current.makeMove(move, run);
         kernelChoices.afterStep(run.machine());
         dirtyBits.afterStep(op, before, run.machine());
         boolean hasSucceeded = run.twin().result().equals(Result.OK);

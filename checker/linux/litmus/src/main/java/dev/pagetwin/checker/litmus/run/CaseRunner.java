@@ -98,10 +98,10 @@ public final class CaseRunner {
      */
     public CaseResult run(Litmus test, Litmus.Case testCase) {
         try {
-            CaseLimits.check(testCase);
+            CaseSupport.requireSupported(testCase);
             Bounds bounds = CaseBounds.fitting(testCase.program(), design);
             return explore(test, testCase, bounds);
-        } catch (ModelLacks | NotApplicable reason) {
+        } catch (UnsupportedByModel | NotApplicable reason) {
             return CaseResult.skipped(String.valueOf(reason.getMessage()));
         }
     }
@@ -134,7 +134,7 @@ public final class CaseRunner {
      * Makes runs until all ways through the case have been tried, or the budget is used up. {@link Decisions} remembers
      * the choices of earlier runs, and steers each new run along a way that has not been tried.
      */
-    private CaseResult explore(Litmus test, Litmus.Case testCase, Bounds bounds) throws ModelLacks, NotApplicable {
+    private CaseResult explore(Litmus test, Litmus.Case testCase, Bounds bounds) throws UnsupportedByModel, NotApplicable {
         Findings findings = new Findings();
         Decisions decisions = new Decisions();
         SetupEffects effects = new SetupEffects(testCase.program(), test.namesSwap());
@@ -149,7 +149,7 @@ public final class CaseRunner {
                 outcome = caseRun.makeCalls();
                 stepsOfCalls = List.copyOf(run.ops());
                 cleanUp(run);
-            } catch (ModelLacks lack) {
+            } catch (UnsupportedByModel lack) {
                 if (findings.failures.isEmpty()) {
                     throw lack;
                 }
@@ -188,10 +188,10 @@ public final class CaseRunner {
      * Runs the cleanup steps, in which the design is checked once more. Throws if the run was cut off at
      * {@link #MAX_STEPS}.
      */
-    private static void cleanUp(LiveRun run) throws ModelLacks {
+    private static void cleanUp(LiveRun run) throws UnsupportedByModel {
         Cleanup.end(run);
         if (run.isOver() && !run.hasFailed()) {
-            throw new ModelLacks("runs of more than " + MAX_STEPS + " steps");
+            throw new UnsupportedByModel("runs of more than " + MAX_STEPS + " steps");
         }
     }
 }

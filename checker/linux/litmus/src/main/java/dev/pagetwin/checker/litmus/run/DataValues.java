@@ -42,7 +42,7 @@ final class DataValues {
     /** Whether data can reach another address through the file. */
     private final boolean usesFile;
 
-    DataValues(Program program) throws ModelLacks {
+    DataValues(Program program) throws UnsupportedByModel {
         variesByGranule = program.calls().stream()
                 .anyMatch(call ->
                         call.type().takes(Arg.DATA) && call.is(Arg.VARY, "by-granule") && call.has(Arg.GRANULES));
@@ -68,7 +68,7 @@ final class DataValues {
             Call write, Set<Integer> bytes, Map<Integer, Set<Integer>> byAddress, Set<GranuleRange> granuleRanges) {
         int firstGranule = write.get(Arg.GRANULE);
         for (int i = 0; i < write.len(); i++) {
-            int written = write.written(i, firstGranule);
+            int written = write.valueWritten(i, firstGranule);
             bytes.add(written);
             bytesAt(byAddress, write.va() + i).add(written);
             granuleRanges.add(new GranuleRange(firstGranule, firstGranule + write.get(Arg.GRANULES)));
@@ -86,14 +86,14 @@ final class DataValues {
      * test, if the model's single value per page could give another answer than the real bytes.
      */
     private static void requireOneValuePerPageSuffices(Program program, Set<Integer> bytes, boolean hasUnevenPages)
-            throws ModelLacks {
+            throws UnsupportedByModel {
         boolean usesKsm = program.calls().stream().anyMatch(call -> call.type() == CallType.KSM);
         if (hasUnevenPages && (usesKsm || bytes.contains(0))) {
-            throw new ModelLacks("different data in the granules of a page");
+            throw new UnsupportedByModel("different data in the granules of a page");
         }
         // Two different bytes with the same model value would make KSM merge pages that differ.
         if (usesKsm && bytes.stream().map(CallPlans::dataValue).distinct().count() < bytes.size()) {
-            throw new ModelLacks("ksm with data above " + (CallPlans.DATA_VALUES - 1));
+            throw new UnsupportedByModel("ksm with data above " + (CallPlans.DATA_VALUES - 1));
         }
     }
 

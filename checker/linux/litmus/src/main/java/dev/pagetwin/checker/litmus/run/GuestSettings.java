@@ -32,7 +32,7 @@ import java.util.stream.IntStream;
  * enabled folio sizes, the swap device, and madvise flags such as {@code MADV_HUGEPAGE}. "Guest" is the VM in which the
  * same test runs on a real kernel.
  *
- * <p>The run goes on as long as these settings make no difference. When one of them would matter, {@link #check} ends
+ * <p>The run goes on as long as these settings make no difference. When one of them would matter, {@link #requireSettingsIrrelevant} ends
  * the case with SKIP.
  */
 final class GuestSettings {
@@ -103,17 +103,17 @@ final class GuestSettings {
     }
 
     /** Throws if one of the settings could make Linux do something else than this operation. */
-    void check(Op op, Machine m) throws ModelLacks {
+    void requireSettingsIrrelevant(Op op, Machine m) throws UnsupportedByModel {
         if (hasLargeShmemFolios && op instanceof Shmem.Add) {
-            throw new ModelLacks("large shmem folios");
+            throw new UnsupportedByModel("large shmem folios");
         }
         if (swapDevice != setup.get(Arg.SWAP) && (op instanceof Reclaim.AddToSwap || op instanceof Pageout.Writepage)) {
-            throw new ModelLacks("a change of the swap device; write swapoff swap=" + setup.word(Arg.SWAP));
+            throw new UnsupportedByModel("a change of the swap device; write swapoff swap=" + setup.valueText(Arg.SWAP));
         }
         boolean fillsHole = op instanceof Fault || op instanceof ZeroPage.Fault || op instanceof Large.Fault;
         boolean hasRoomForThp = m.bounds().vas() >= (1 << Bounds.MAX_ORDER);
         if (fillsHole && usedHugePageAdvice && hasRoomForThp && !plans.sizes().hasPmdSize()) {
-            throw new ModelLacks("THPs by madvise.hugepage; write setup order=pmd");
+            throw new UnsupportedByModel("THPs by madvise.hugepage; write setup order=pmd");
         }
         boolean allocatesLargeFolio = op instanceof Large.Fault
                 || op instanceof Pmd.Fault
@@ -121,13 +121,13 @@ final class GuestSettings {
                 || op instanceof Collapse;
         if (allocatesLargeFolio) {
             if (usedNoHugePageAdvice) {
-                throw new ModelLacks("faults and collapses after madvise.nohugepage");
+                throw new UnsupportedByModel("faults and collapses after madvise.nohugepage");
             }
             if (hasMovedAdvice || spansAdviceBoundary(op, m)) {
-                throw new ModelLacks("large folios across the end of a range of madvise.hugepage or ksm");
+                throw new UnsupportedByModel("large folios across the end of a range of madvise.hugepage or ksm");
             }
             if (m.bounds().slots() == 1) {
-                throw new ModelLacks("large folios with setup swap=one-slot");
+                throw new UnsupportedByModel("large folios with setup swap=one-slot");
             }
         }
     }

@@ -11,7 +11,7 @@ import java.util.Set;
 
 /**
  * The limits that one run has met. A limit is a known difference between the model and Linux ({@link ModelLimit}). From
- * then on, {@link #valueOf} reports the facts that it affects as unknown.
+ * then on, {@link #valueOrUnknown} reports the facts that it affects as unknown.
  */
 final class ReachedLimits {
     private static final Set<String> CONTENT_FACTS = Set.of("data", "tag");
@@ -21,7 +21,7 @@ final class ReachedLimits {
     /** The limits that had made folio sizes unknown when an {@code MADV_FREE} came. */
     private final Set<PlanLimit> metBeforeMadvFree = EnumSet.noneOf(PlanLimit.class);
 
-    private final Map<ModelLimit, Set<String>> hidden = new LinkedHashMap<>();
+    private final Map<ModelLimit, Set<String>> unknownFactsByLimit = new LinkedHashMap<>();
 
     void add(PlanLimit limit) {
         met.add(limit);
@@ -45,8 +45,8 @@ final class ReachedLimits {
     }
 
     /** For each limit that shows in the run's outcome, the names of the facts that it has made unknown. */
-    Map<ModelLimit, Set<String>> hidden() {
-        return hidden;
+    Map<ModelLimit, Set<String>> unknownFactsByLimit() {
+        return unknownFactsByLimit;
     }
 
     /**
@@ -55,7 +55,7 @@ final class ReachedLimits {
      *
      * @param isInSwap whether the fact is that of a page with a swap slot and no present PTE
      */
-    String valueOf(String fact, String value, boolean isInSwap) {
+    String valueOrUnknown(String fact, String value, boolean isInSwap) {
         String reported = value;
         for (PlanLimit name : met) {
             ModelLimit limit = ModelLimit.of(name);
@@ -63,7 +63,7 @@ final class ReachedLimits {
             boolean mayBeDiscarded = metBeforeMadvFree.contains(name) && CONTENT_FACTS.contains(fact);
             boolean isCostOrCounter = CallMeasure.named(fact) != null;
             if ((touches || mayBeDiscarded || isCostOrCounter) && !value.equals(RunOutcome.UNKNOWN)) {
-                hidden.computeIfAbsent(limit, absent -> new LinkedHashSet<>()).add(fact);
+                unknownFactsByLimit.computeIfAbsent(limit, absent -> new LinkedHashSet<>()).add(fact);
                 reported = RunOutcome.UNKNOWN;
             }
         }

@@ -50,7 +50,7 @@ final class SetupEffects {
         List<String> notes = new ArrayList<>();
         if (!hasWrittenToSwap && (testChoosesSwapDevice || hasSwappedZeroes)) {
             String subject = testChoosesSwapDevice
-                    ? "setup swap=" + setup.word(Arg.SWAP) + " had no effect: "
+                    ? "setup swap=" + setup.valueText(Arg.SWAP) + " had no effect: "
                     : "the swap device saw no I/O: ";
             notes.add(subject
                     + (hasSwappedZeroes
@@ -58,7 +58,7 @@ final class SetupEffects {
                             : "no page was written to swap"));
         }
         if (setup.has(Arg.ORDER) && !hasLargeFolio) {
-            notes.add("setup order=" + setup.word(Arg.ORDER) + " had no effect: no large folio was allocated");
+            notes.add("setup order=" + setup.valueText(Arg.ORDER) + " had no effect: no large folio was allocated");
         }
         if (setup.has(Arg.CPUS) && !program.uses(Arg.RACE)) {
             notes.add("setup cpus=2 had no effect: no call has race=");

@@ -43,7 +43,7 @@ final class VmaOrigins {
     private int lastAnonVma;
 
     /** Follows a step that has succeeded. */
-    void afterStep(Op op, Machine before) throws ModelLacks {
+    void afterStep(Op op, Machine before) throws UnsupportedByModel {
         if (op instanceof Mmap mmap) {
             map(mmap, before);
         } else if (op instanceof Mremap mremap) {
@@ -115,13 +115,13 @@ final class VmaOrigins {
         return isCompatible && isShareable ? origin : null;
     }
 
-    private void move(Mremap mremap, Machine before) throws ModelLacks {
+    private void move(Mremap mremap, Machine before) throws UnsupportedByModel {
         int from = mremap.va().index();
         int oldLength = mremap.len();
         int newLength = mremap.size();
         for (int va = from + 1; va < from + Math.min(oldLength, newLength); va++) {
             if (isHiddenBoundary(before, mremap.mm(), va)) {
-                throw new ModelLacks("an mremap of two VMAs that Linux may not have merged");
+                throw new UnsupportedByModel("an mremap of two VMAs that Linux may not have merged");
             }
         }
         Origin origin = origin(mremap.mm(), from);

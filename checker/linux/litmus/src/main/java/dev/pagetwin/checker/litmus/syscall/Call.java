@@ -77,7 +77,7 @@ public final class Call {
     }
 
     /** The value of an argument as a program writes it: its name, or else its number. */
-    public String word(Arg arg) {
+    public String valueText(Arg arg) {
         return arg.text(get(arg));
     }
 
@@ -105,7 +105,7 @@ public final class Call {
     }
 
     /** A call of another type, with the arguments that both types take. */
-    public Call as(CallType other) {
+    public Call withType(CallType other) {
         Call call = of(other);
         for (Arg arg : other.args()) {
             call = call.with(arg, get(arg));
@@ -146,7 +146,7 @@ public final class Call {
      *
      * @param pageIndex counted from the call's first page
      */
-    public int written(int pageIndex, int granule) {
+    public int valueWritten(int pageIndex, int granule) {
         boolean writesTags = type.takes(Arg.TAG);
         int value = get(writesTags ? Arg.TAG : Arg.DATA);
         if (has(Arg.VARY)) {

@@ -204,28 +204,28 @@ public enum CallType {
      * Whether the call must leave all data, tags and VMAs as they are, and may return anything. Only the comparison
      * with the unpatched kernel ({@code Compatibility}) then limits its result.
      */
-    public boolean invisible() {
+    public boolean isInvisibleToProcess() {
         return rule.isInvisible();
     }
 
     /** Whether the specification lets the call return an error wherever it is made. */
     public boolean mayReturnError() {
-        return invisible() || rule.acceptsAnyResult() || has(CallFlag.FILLS);
+        return isInvisibleToProcess() || rule.acceptsAnyResult() || has(CallFlag.FILLS);
     }
 
     /**
      * Whether the call is a memory access, such as a load or a store. An access changes no VMA. In a race, the values
      * that an access has read show at which moment it took effect.
      */
-    public boolean access() {
-        boolean touchesMemory = this == READ || this == COREDUMP || byGuest() || takes(Arg.GRANULE);
+    public boolean isMemoryAccess() {
+        boolean touchesMemory = this == READ || this == COREDUMP || isByKvmGuest() || takes(Arg.GRANULE);
         return touchesMemory && rule.hasNoFixedEffect();
     }
 
     /** Whether the call is an access that reports a granule's data or its tag, as {@code field} says. */
     public boolean reads(Content.Field field) {
         // An access with a file offset, and with no data to write, is a read of the file.
-        boolean readsFile = access() && takes(Arg.OFF) && !takes(Arg.DATA);
+        boolean readsFile = isMemoryAccess() && takes(Arg.OFF) && !takes(Arg.DATA);
         return readsMapped(field) || (readsFile && field == Content.Field.DATA);
     }
 
@@ -238,7 +238,7 @@ public enum CallType {
      * Whether the access is made by a KVM guest, or on its behalf. Such an access sees tags even in a VMA without
      * {@code PROT_MTE}.
      */
-    public boolean byGuest() {
+    public boolean isByKvmGuest() {
         return has(CallFlag.BY_GUEST);
     }
 
@@ -247,7 +247,7 @@ public enum CallType {
      * another task does not count, nor does the range that {@code observe} reports on.
      */
     public boolean passesAddress() {
-        boolean ofAnotherTask = byGuest() || this == COREDUMP || text.startsWith("ptrace.");
+        boolean ofAnotherTask = isByKvmGuest() || this == COREDUMP || text.startsWith("ptrace.");
         return takes(Arg.VA) && !ofAnotherTask && this != OBSERVE;
     }
 
@@ -273,7 +273,7 @@ public enum CallType {
     }
 
     /** Whether the call makes an invalid request on purpose, to test that the kernel refuses it. */
-    public boolean refusal() {
+    public boolean testsRefusal() {
         return this == MTE_REFUSAL || this == GUEST_REFUSAL;
     }
 

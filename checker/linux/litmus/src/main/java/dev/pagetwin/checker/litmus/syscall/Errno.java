@@ -28,7 +28,7 @@ public final class Errno {
     private Errno() {}
 
     /** The names of the numbers from 1 on, as far as they have no gap. */
-    public static List<String> common() {
+    public static List<String> commonNames() {
         return CONSECUTIVE_NAMES;
     }
 
@@ -39,8 +39,8 @@ public final class Errno {
                 : HIGHER_NAMES.getOrDefault(-result, Long.toString(result));
     }
 
-    /** The inverse of {@link #text}, for one of the {@link #common} names. */
-    public static long result(String name) {
+    /** The inverse of {@link #text}, for one of the {@link #commonNames} names. */
+    public static long resultOfName(String name) {
         return -1L - CONSECUTIVE_NAMES.indexOf(name);
     }
 

@@ -13,16 +13,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class Errors {
     /** The rule of a call with {@link Arg#ERROR}. */
-    static final Rule RULE = Rule.observing(
-                    (memory, call) -> call.word(Arg.ERROR).equals(documentedError(memory, call)),
-                    (memory, call, seen) -> Rule.returns(Errno.result(call.word(Arg.ERROR)), memory, seen))
-            .limitedTo(Rule::noInjection);
+    static final Rule RULE = Rule.checkingObservation(
+                    (memory, call) -> call.valueText(Arg.ERROR).equals(documentedError(memory, call)),
+                    (memory, call, seen) -> Rule.requireResult(Errno.resultOfName(call.valueText(Arg.ERROR)), memory, seen))
+            .definedOnlyIf(Rule::hasNoInjectedFailure);
 
     private Errors() {}
 
     /** The same call with the error that it must return in this state, or with none if none is documented. */
-    public static Call expecting(Memory memory, Call call) {
-        String error = Limits.fits(memory, call) ? documentedError(memory, call) : null;
+    public static Call withDocumentedError(Memory memory, Call call) {
+        String error = ExecutorLimits.hasValidArguments(memory, call) ? documentedError(memory, call) : null;
         return call.with(Arg.ERROR, error == null ? "none" : error);
     }
 
@@ -32,16 +32,16 @@ public final class Errors {
         return switch (call.type()) {
             case MMAP -> errorIf(mapsDiskFileWithMte(memory, call), "EINVAL");
             case MPROTECT -> mprotectError(memory, call, firstVma);
-            case MLOCK, MUNLOCK -> errorIf(!firstVma.mapped() && !memory.hugetlb(), "ENOMEM");
+            case MLOCK, MUNLOCK -> errorIf(!firstVma.mapped() && !memory.usesHugetlb(), "ENOMEM");
             case MREMAP -> growthError(memory, call, firstVma);
             case DONTNEED -> errorIf(firstVma.has(Flag.LOCKED), "EINVAL");
             case FREE -> errorIf(firstVma.has(Flag.LOCKED) || firstVma.fileBacked(), "EINVAL");
             case WIPEONFORK -> errorIf(firstVma.fileBacked(), "EINVAL");
             case GUARD_INSTALL -> errorIf(firstVma.has(Flag.LOCKED), "EINVAL");
-            case REMOVE -> memory.hugetlb() ? null : removalError(firstVma);
-            case TRUNCATE -> errorIf(memory.setup().has(Arg.SEALED) && !memory.hugetlb(), "EPERM");
+            case REMOVE -> memory.usesHugetlb() ? null : removalError(firstVma);
+            case TRUNCATE -> errorIf(memory.setup().has(Arg.SEALED) && !memory.usesHugetlb(), "EPERM");
             case UFFD_REGISTER ->
-                errorIf(call.is(Arg.MODE, "minor") && firstVma.anonymous() && !memory.hugetlb(), "EINVAL");
+                errorIf(call.is(Arg.MODE, "minor") && firstVma.anonymous() && !memory.usesHugetlb(), "EINVAL");
             default -> null;
         };
     }
@@ -52,23 +52,23 @@ public final class Errors {
      */
     private static boolean mapsDiskFileWithMte(Memory memory, Call call) {
         return call.has(Arg.MTE)
-                && memory.onDisk(Mappings.vma(call))
+                && memory.mapsDiskFile(Mappings.vma(call))
                 && Mappings.MMAP.limit().test(memory, call)
                 && !call.has(Arg.WIDE)
-                && memory.all(call.range(), vma -> !vma.mapped());
+                && memory.allVmasMatch(call.range(), vma -> !vma.mapped());
     }
 
     private static @Nullable String mprotectError(Memory memory, Call call, Vma firstVma) {
         if (!firstVma.mapped()) {
             return "ENOMEM";
         }
-        return errorIf(call.has(Arg.MTE) && memory.onDisk(firstVma), "EINVAL");
+        return errorIf(call.has(Arg.MTE) && memory.mapsDiskFile(firstVma), "EINVAL");
     }
 
     /** The error of an mremap(2) that grows without {@code MREMAP_MAYMOVE}. */
     private static @Nullable String growthError(Memory memory, Call call, Vma firstVma) {
         boolean growsOnePageInPlace = call.get(Arg.TO) == call.va() && call.has(Arg.GROW) && call.len() <= 1;
-        if (!growsOnePageInPlace || memory.hugetlb()) {
+        if (!growsOnePageInPlace || memory.usesHugetlb()) {
             return null;
         }
         if (!firstVma.mapped()) {

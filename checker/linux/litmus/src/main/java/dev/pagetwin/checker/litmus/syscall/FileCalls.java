@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.page.Value;
+import dev.pagetwin.checker.litmus.syscall.page.PageValue;
 import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
@@ -19,46 +19,46 @@ final class FileCalls {
      * {@code FALLOC_FL_PUNCH_HOLE}, from a granule of the first page on ({@code shmem_undo_range},
      * {@code ext4_punch_hole}).
      */
-    static final Rule PUNCH = Rule.changing(
+    static final Rule PUNCH = Rule.succeedingWithEffect(
             Rule.ALWAYS, (memory, call) -> discardFrom(memory, call, call.len(), page -> afterPunch(memory, page)));
 
     /**
      * Truncates the file and grows it again. That also drops the copies in private mappings ({@code
      * shmem_setattr}).
      */
-    static final Rule TRUNCATE = Rule.changing(FileCalls::canTruncate, FileCalls::truncate);
+    static final Rule TRUNCATE = Rule.succeedingWithEffect(FileCalls::canTruncate, FileCalls::truncate);
 
     /** {@code MADV_REMOVE}: punches out the pages that a range maps. */
-    static final Rule REMOVE = Rule.changing(
-            Rule.every(vma -> vma.shared() && vma.has(Flag.WRITE) && !vma.has(Flag.LOCKED)), FileCalls::remove);
+    static final Rule REMOVE = Rule.succeedingWithEffect(
+            Rule.everyVma(vma -> vma.shared() && vma.has(Flag.WRITE) && !vma.has(Flag.LOCKED)), FileCalls::remove);
 
     /** A read of the file returns the data last written, through the file or a shared mapping. */
-    static final Rule READ = Rule.observing(Rule.ALWAYS, FileCalls::read).limitedTo(FileCalls::ioIsPossible);
+    static final Rule READ = Rule.checkingObservation(Rule.ALWAYS, FileCalls::read).definedOnlyIf(FileCalls::ioIsPossible);
 
     /** Reads the file through a pipe, which holds the page itself. */
-    static final Rule SPLICE = Rule.observing(Rule::notHugetlb, FileCalls::read);
+    static final Rule SPLICE = Rule.checkingObservation(Rule::isNotHugetlb, FileCalls::read);
 
     /** Reads through a dma-buf that pins the page ({@code memfd_pin_folios}). The kernel may refuse to make one. */
-    static final Rule UDMABUF = Rule.observing(
+    static final Rule UDMABUF = Rule.checkingObservation(
             (memory, call) -> memory.setup().has(Arg.SEALED),
             (memory, call, seen) ->
                     read(memory, call, new Observation(seen.result(), seen.pages(), /* mayFail= */ true)));
 
     /** A write to the file changes its data, and no tag. */
-    static final Rule WRITE = Rule.observing(Rule::notHugetlb, FileCalls::write).limitedTo(FileCalls::ioIsPossible);
+    static final Rule WRITE = Rule.checkingObservation(Rule::isNotHugetlb, FileCalls::write).definedOnlyIf(FileCalls::ioIsPossible);
 
     private FileCalls() {}
 
     /** Linux truncates neither a sealed memfd, nor a hugetlb file in the middle of a page. */
     private static boolean canTruncate(Memory memory, Call call) {
-        boolean cutsHugetlbPage = memory.hugetlb() && call.has(Arg.GRANULE);
+        boolean cutsHugetlbPage = memory.usesHugetlb() && call.has(Arg.GRANULE);
         return !memory.setup().has(Arg.SEALED) && !cutsHugetlbPage;
     }
 
     private static Memory truncate(Memory memory, Call call) {
         int pagesToEnd = memory.pages() - call.get(Arg.OFF);
         return discardFrom(
-                memory, call, pagesToEnd, page -> memory.hugetlb() ? afterPunch(memory, page) : page.zapped());
+                memory, call, pagesToEnd, page -> memory.usesHugetlb() ? afterPunch(memory, page) : page.zapped());
     }
 
     /**
@@ -67,7 +67,7 @@ final class FileCalls {
      */
     private static boolean ioIsPossible(Memory memory, Call call) {
         boolean isBuffered = !call.has(Arg.IO);
-        return isBuffered || (memory.hasDiskFile() && Rule.noInjection(memory, call));
+        return isBuffered || (memory.hasDiskFile() && Rule.hasNoInjectedFailure(memory, call));
     }
 
     /**
@@ -90,7 +90,7 @@ final class FileCalls {
     }
 
     private static Memory dropPages(Memory memory, int offset, int len, UnaryOperator<Page> changeMapping) {
-        return memory.writeFile(offset, len, content -> Content.ZERO).updateMappers(offset, len, changeMapping);
+        return memory.writeFile(offset, len, content -> Content.ZERO).withFileMappingsChanged(offset, len, changeMapping);
     }
 
     /**
@@ -99,9 +99,9 @@ final class FileCalls {
      * hugetlbfs may drop even a private copy, if it gets the VMA's lock ({@code hugetlb_vmdelete_list}).
      */
     private static Page afterPunch(Memory memory, Page page) {
-        boolean isCertainlyCopy = !Sets.any(page.values(), Value::hasNoPrivateData);
-        boolean survives = isCertainlyCopy && !memory.hugetlb();
-        Page after = survives ? page : page.or(page.zapped().values());
+        boolean isCertainlyCopy = !Sets.any(page.values(), PageValue::hasNoPrivateData);
+        boolean survives = isCertainlyCopy && !memory.usesHugetlb();
+        Page after = survives ? page : page.withAlternatives(page.zapped().values());
         return after.with(Flag.PINNED, false);
     }
 
@@ -136,7 +136,7 @@ final class FileCalls {
         if (!succeeded(call, seen)) {
             return memory;
         }
-        return memory.writeFile(call.get(Arg.OFF), /* len= */ 1, Writes.change(call, /* i= */ 0));
+        return memory.writeFile(call.get(Arg.OFF), /* len= */ 1, Writes.contentChange(call, /* i= */ 0));
     }
 
     /** Whether the access has succeeded. Throws if it has failed although it was not allowed to. */

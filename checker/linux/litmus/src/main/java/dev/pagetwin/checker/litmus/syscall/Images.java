@@ -18,12 +18,12 @@ final class Images {
      * ({@code mte_dump_tag_range}); the result is the number of pages that lie in one. A page that the file lacks is an
      * error.
      */
-    static final Rule COREDUMP = Rule.observing(Rule.every(Images::isDumped), Images::judgeCoreFile)
-            .limitedTo((memory, call) -> !memory.setup().has(Arg.LIMIT));
+    static final Rule COREDUMP = Rule.checkingObservation(Rule.everyVma(Images::isDumped), Images::judgeCoreFile)
+            .definedOnlyIf((memory, call) -> !memory.setup().has(Arg.LIMIT));
 
     /** No process notices that the power was off ({@code swsusp_mte_save_tags}), or that the attempt failed. */
     static final Rule HIBERNATE =
-            Rule.INVISIBLE.limitedTo((memory, call) -> memory.setup().is(Arg.RAM, "large")
+            Rule.INVISIBLE.definedOnlyIf((memory, call) -> memory.setup().is(Arg.RAM, "large")
                     && !memory.setup().has(Arg.CPUS)
                     && !memory.setup().has(Arg.LIMIT));
 
@@ -31,29 +31,29 @@ final class Images {
 
     /** Whether a VMA is in the core file. A dump does not wait for userfaults, and leaves out {@code MAP_DROPPABLE}. */
     private static boolean isDumped(Vma vma) {
-        return vma.permits(Flag.READ) && !vma.registered() && !vma.has(Flag.DROPPABLE);
+        return vma.permits(Flag.READ) && !vma.hasUserfaultfd() && !vma.has(Flag.DROPPABLE);
     }
 
     private static Memory judgeCoreFile(Memory before, Call call, Observation seen) throws Violation {
         Memory memory = before;
         int taggedPages = 0;
         for (int i = 0; i < call.len(); i++) {
-            if (Faults.succeeded(memory, call, i, Flag.READ, seen)) {
+            if (Faults.judgeAccessTookPlace(memory, call, i, Flag.READ, seen)) {
                 Content content = seen.pages().get(i).content();
                 // A page that cannot be faulted in becomes a hole in the file (get_dump_page). So if a fault may
                 // fail, what may be a hole is not judged.
                 Field[] comparedFields = Stream.of(Field.values())
                         .filter(field -> !seen.mayFail() || !mayBeHole(before, content, field))
                         .toArray(Field[]::new);
-                memory = Reads.read(memory, call, i, comparedFields, content);
+                memory = Reads.judgePageRead(memory, call, i, comparedFields, content);
                 taggedPages += memory.page(call.range().page(i)).vma().has(Flag.MTE) ? 1 : 0;
             }
         }
-        return Rule.returns(taggedPages, memory, seen);
+        return Rule.requireResult(taggedPages, memory, seen);
     }
 
     /** A hole reads as zeros. Of a hugetlb page, any part may be a hole, so other content proves nothing. */
     private static boolean mayBeHole(Memory memory, Content content, Field field) {
-        return memory.hugetlb() || content.mismatch(Content.ZERO, field, 0, Content.GRANULES) < 0;
+        return memory.usesHugetlb() || content.firstDifferingGranule(Content.ZERO, field, 0, Content.GRANULES) < 0;
     }
 }

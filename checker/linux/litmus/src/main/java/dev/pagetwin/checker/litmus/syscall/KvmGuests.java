@@ -7,35 +7,35 @@ package dev.pagetwin.checker.litmus.syscall;
  */
 final class KvmGuests {
     /** {@code ldg} in the guest, or {@code KVM_ARM_MTE_COPY_TAGS} from it. */
-    static final Rule LDG = Reads.LDG.limitedTo(KvmGuests::setupAllowsGuest);
+    static final Rule LDG = Reads.LDG.definedOnlyIf(KvmGuests::setupAllowsGuest);
 
     /** A store or {@code stg} in the guest. */
-    static final Rule WRITE = Writes.STORE.limitedTo(KvmGuests::setupAllowsGuest);
+    static final Rule WRITE = Writes.STORE.definedOnlyIf(KvmGuests::setupAllowsGuest);
 
     /**
      * {@code KVM_ARM_MTE_COPY_TAGS} to the guest. KVM refuses it while dirty logging is on, since the log would
      * miss the write.
      */
-    static final Rule POKE = Rule.observing(Rule.ALWAYS, KvmGuests::poke).limitedTo(KvmGuests::setupAllowsGuest);
+    static final Rule POKE = Rule.checkingObservation(Rule.ALWAYS, KvmGuests::poke).definedOnlyIf(KvmGuests::setupAllowsGuest);
 
     /** {@code KVM_ARM_MTE_COPY_TAGS} for all tags of a range, in one request. */
-    static final Rule COPY = TagRanges.COPY.limitedTo(KvmGuests::setupAllowsGuest);
+    static final Rule COPY = TagRanges.COPY.definedOnlyIf(KvmGuests::setupAllowsGuest);
 
     /** The errors of {@code KVM_ARM_MTE_COPY_TAGS} and {@code KVM_CAP_ARM_MTE} ({@code virt/kvm/api.rst}). */
-    static final Rule REFUSAL = Rule.observing(Rule.ALWAYS, KvmGuests::refusal)
-            .limitedTo(KvmGuests::setupAllowsGuest)
-            .limitedTo(Rule::notHugetlb)
-            .limitedTo(Rule::noShortage);
+    static final Rule REFUSAL = Rule.checkingObservation(Rule.ALWAYS, KvmGuests::refusal)
+            .definedOnlyIf(KvmGuests::setupAllowsGuest)
+            .definedOnlyIf(Rule::isNotHugetlb)
+            .definedOnlyIf(Rule::hasNoCauseToFail);
 
     private KvmGuests() {}
 
     private static Memory refusal(Memory memory, Call call, Observation seen) throws Violation {
-        String error = switch (call.word(Arg.FLAW)) {
+        String error = switch (call.valueText(Arg.FLAW)) {
             case "no-slot", "peek-buffer", "poke-buffer" -> "EFAULT";
             case "logging" -> "EBUSY";
             default -> "EINVAL";
         };
-        return Rule.returns(Errno.result(error), memory, seen);
+        return Rule.requireResult(Errno.resultOfName(error), memory, seen);
     }
 
     private static Memory poke(Memory memory, Call call, Observation seen) throws Violation {

@@ -15,39 +15,39 @@ import java.util.stream.IntStream;
  */
 final class Mappings {
     /** mmap with {@code MAP_FIXED} ({@code mmap_region}). */
-    static final Rule MMAP = Rule.changing(Mappings::acceptsMmap, Mappings::map).limitedTo(Mappings::canPredictMmap);
+    static final Rule MMAP = Rule.succeedingWithEffect(Mappings::acceptsMmap, Mappings::map).definedOnlyIf(Mappings::canPredictMmap);
 
     /** Makes the range a hole, whatever was mapped there. */
-    static final Rule MUNMAP = Rule.changing(Rule.ALWAYS, Rule.eachPage(page -> Page.HOLE));
+    static final Rule MUNMAP = Rule.succeedingWithEffect(Rule.ALWAYS, Rule.changingEachPage(page -> Page.HOLE));
 
     /** {@code PROT_MTE} can be added but not removed ({@code mprotect_fixup}). */
-    static final Rule MPROTECT = Rule.changing(Mappings::acceptsMprotect, Mappings::mprotect);
+    static final Rule MPROTECT = Rule.succeedingWithEffect(Mappings::acceptsMprotect, Mappings::mprotect);
 
     /**
      * Moves pages with their data and tags, or grows or shrinks in place ({@code move_vma}, {@code move_page_tables}).
      */
     static final Rule MREMAP =
-            Rule.changing(Mappings::acceptsMremap, Mappings::remap).limitedTo(Mappings::canPredictMremap);
+            Rule.succeedingWithEffect(Mappings::acceptsMremap, Mappings::remap).definedOnlyIf(Mappings::canPredictMremap);
 
     /** Unmaps everything. The result is what {@code VmLck} and {@code HugetlbPages} still count. */
-    static final Rule MUNMAP_ALL = Rule.changing(
-                    Rule.ALWAYS, (memory, call) -> memory.set(new Range(call.mm(), 0, memory.pages()), i -> Page.HOLE))
-            .limitedTo(Rule::noInjection);
+    static final Rule MUNMAP_ALL = Rule.succeedingWithEffect(
+                    Rule.ALWAYS, (memory, call) -> memory.withPages(new Range(call.mm(), 0, memory.pages()), i -> Page.HOLE))
+            .definedOnlyIf(Rule::hasNoInjectedFailure);
 
     /**
      * Moves the rest of a 4 GiB VMA ({@code wide=yes}) far away and back, which moves whole page tables
      * ({@code move_normal_pud}).
      */
-    static final Rule MREMAP_FAR = Rule.changing(Rule.ALWAYS, Rule.NO_EFFECT)
-            .limitedTo(Rule::noInjection)
-            .limitedTo(Mappings::isMappedToEndWithoutUffd);
+    static final Rule MREMAP_FAR = Rule.succeedingWithEffect(Rule.ALWAYS, Rule.NO_EFFECT)
+            .definedOnlyIf(Rule::hasNoInjectedFailure)
+            .definedOnlyIf(Mappings::isMappedToEndWithoutUffd);
 
     private Mappings() {}
 
     /** Linux refuses {@code PROT_MTE} for a file on disk, and {@code MAP_DROPPABLE} for hugetlb. */
     private static boolean acceptsMmap(Memory memory, Call call) {
         Vma vma = vma(call);
-        return !(vma.has(Flag.MTE) && memory.onDisk(vma)) && !(vma.has(Flag.DROPPABLE) && memory.hugetlb());
+        return !(vma.has(Flag.MTE) && memory.mapsDiskFile(vma)) && !(vma.has(Flag.DROPPABLE) && memory.usesHugetlb());
     }
 
     private static boolean canPredictMmap(Memory memory, Call call) {
@@ -58,8 +58,8 @@ final class Mappings {
     }
 
     private static Memory map(Memory memory, Call call) {
-        Vma first = vma(call).with(Flag.HUGETLB, memory.hugetlb());
-        return memory.set(call.range(), i -> Page.fresh(first.advanced(i)));
+        Vma first = vma(call).with(Flag.HUGETLB, memory.usesHugetlb());
+        return memory.withPages(call.range(), i -> Page.fresh(first.pagesFurtherOn(i)));
     }
 
     /** The attributes of the first page that an mmap call creates. */
@@ -80,11 +80,11 @@ final class Mappings {
 
     /** The range must have no hole, and a file on disk cannot get {@code PROT_MTE}. */
     private static boolean acceptsMprotect(Memory memory, Call call) {
-        return memory.all(call.range(), vma -> vma.mapped() && !(call.has(Arg.MTE) && memory.onDisk(vma)));
+        return memory.allVmasMatch(call.range(), vma -> vma.mapped() && !(call.has(Arg.MTE) && memory.mapsDiskFile(vma)));
     }
 
     private static Memory mprotect(Memory memory, Call call) {
-        return memory.update(call.range(), page -> new Page(protect(page.vma(), call), page.values()));
+        return memory.withEachPageChanged(call.range(), page -> new Page(protect(page.vma(), call), page.values()));
     }
 
     /** Applies a call's {@code prot=} and {@code mte=} to a VMA. */
@@ -99,7 +99,7 @@ final class Mappings {
     private static boolean acceptsMremap(Memory memory, Call call) {
         Vma first = memory.vma(call.mm(), call.va());
         boolean isOneVma = IntStream.range(0, call.len())
-                .allMatch(i -> memory.vma(call.mm(), call.va() + i).withoutPteFlags().equals(first.advanced(i)));
+                .allMatch(i -> memory.vma(call.mm(), call.va() + i).withoutPteFlags().equals(first.pagesFurtherOn(i)));
         if (!first.mapped() || !isOneVma) {
             return false;
         }
@@ -108,7 +108,7 @@ final class Mappings {
         if (grows && keepsSource) {
             return false;
         }
-        if ((grows || keepsSource) && (memory.hugetlb() || call.has(Arg.SHRINK))) {
+        if ((grows || keepsSource) && (memory.usesHugetlb() || call.has(Arg.SHRINK))) {
             return false;
         }
         if (call.has(Arg.SHRINK) || !isInPlace(call)) {
@@ -116,7 +116,7 @@ final class Mappings {
         }
         // In place and without shrinking, the call must grow the VMA into a hole.
         Range added = new Range(call.mm(), call.range().end(), call.get(Arg.GROW));
-        return grows && memory.all(added, vma -> !vma.mapped());
+        return grows && memory.allVmasMatch(added, vma -> !vma.mapped());
     }
 
     private static boolean canPredictMremap(Memory memory, Call call) {
@@ -160,21 +160,21 @@ final class Mappings {
         Vma first = memory.vma(call.mm(), call.va());
         // Page i of the result is the old page i, or a new page where the range has grown.
         IntFunction<Page> source =
-                i -> i < call.len() ? memory.page(call.range().page(i)) : Page.fresh(first.advanced(i));
+                i -> i < call.len() ? memory.page(call.range().page(i)) : Page.fresh(first.pagesFurtherOn(i));
         if (isInPlace(call)) {
-            return memory.set(call.range(), i -> Page.HOLE).set(call.destination(), source);
+            return memory.withPages(call.range(), i -> Page.HOLE).withPages(call.destination(), source);
         }
         // Empty or unmap the source. The moved pages lose their userfaultfd registration.
-        return memory.update(
+        return memory.withEachPageChanged(
                         call.range(),
                         page -> call.has(Arg.DONTUNMAP)
                                 ? Page.fresh(page.vma().withoutPteFlags().with(Flag.LOCKED, false))
                                 : Page.HOLE)
-                .set(call.destination(), i -> source.apply(i).unregistered());
+                .withPages(call.destination(), i -> source.apply(i).unregistered());
     }
 
     private static boolean isMappedToEndWithoutUffd(Memory memory, Call call) {
         Range toEnd = new Range(call.mm(), call.va(), memory.pages() - call.va());
-        return memory.all(toEnd, vma -> vma.mapped() && !vma.registered());
+        return memory.allVmasMatch(toEnd, vma -> vma.mapped() && !vma.hasUserfaultfd());
     }
 }

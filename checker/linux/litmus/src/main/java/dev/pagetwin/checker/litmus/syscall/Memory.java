@@ -3,7 +3,7 @@ package dev.pagetwin.checker.litmus.syscall;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Page;
 import dev.pagetwin.checker.litmus.syscall.page.Sets;
-import dev.pagetwin.checker.litmus.syscall.page.Value;
+import dev.pagetwin.checker.litmus.syscall.page.PageValue;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code MADV_FREE}, for example, a page holds its old data or zeros. A read narrows that set. The {@link Rule} of each
  * call computes the next state with the methods of this class.
  *
- * <p>A {@link Page} has its VMA and its possible {@link Value}s. A value is either an anonymous page with a
+ * <p>A {@link Page} has its VMA and its possible {@link PageValue}s. A value is either an anonymous page with a
  * {@link Content} (data and tags), or stands for whatever the file holds. {@code mm} is the number of a process, and
  * {@code va} is the number of a page in the range under test.
  */
@@ -63,7 +63,7 @@ public final class Memory {
     }
 
     /** Whether each page of the program is a hugetlb page. */
-    public boolean hugetlb() {
+    public boolean usesHugetlb() {
         return setup.has(Arg.HUGETLB);
     }
 
@@ -71,11 +71,11 @@ public final class Memory {
      * Whether the program is unchecked ({@link Arg#UNCHECKED}). Such a program may make calls that the specification
      * does not define, so the VMAs in this state are only a guess.
      */
-    public boolean unchecked() {
+    public boolean isUnchecked() {
         return setup.has(Arg.UNCHECKED);
     }
 
-    public boolean alive(int mm) {
+    public boolean isAlive(int mm) {
         return !processes.get(mm).isEmpty();
     }
 
@@ -84,13 +84,13 @@ public final class Memory {
     }
 
     /** Everything that a page of a process may hold now, whether or not its VMA lets the process see it. */
-    public Set<Content> contents(int mm, int va) {
+    public Set<Content> possibleContents(int mm, int va) {
         Page page = processes.get(mm).get(va);
-        return Sets.flatMap(page.now(), value -> contents(page.vma(), value));
+        return Sets.flatMap(page.valuesAfterPossibleReclaim(), value -> possibleContents(page.vma(), value));
     }
 
     /** The contents behind one value: its anonymous page, or else whatever the file may hold at the VMA's offset. */
-    Set<Content> contents(Vma vma, Value value) {
+    Set<Content> possibleContents(Vma vma, PageValue value) {
         Content anon = value.anon();
         return anon == null ? file(vma.offset()) : Set.of(anon);
     }
@@ -101,12 +101,12 @@ public final class Memory {
      */
     public boolean defines(Call call) {
         Rule rule = call.rule();
-        return Limits.fits(this, call)
+        return ExecutorLimits.hasValidArguments(this, call)
                 && rule.precondition().test(this, call)
                 && rule.limit().test(this, call);
     }
 
-    boolean onDisk(Vma vma) {
+    boolean mapsDiskFile(Vma vma) {
         return vma.fileBacked() && hasDiskFile();
     }
 
@@ -120,7 +120,7 @@ public final class Memory {
         return processes.get(range.mm()).get(range.va());
     }
 
-    List<Page> process(int mm) {
+    List<Page> pagesOfProcess(int mm) {
         return processes.get(mm);
     }
 
@@ -130,7 +130,7 @@ public final class Memory {
     }
 
     /** Whether the VMA of every page in a range passes the test. */
-    boolean all(Range range, Predicate<Vma> test) {
+    boolean allVmasMatch(Range range, Predicate<Vma> test) {
         for (int va = range.va(); va < range.end(); va++) {
             if (!test.test(vma(range.mm(), va))) {
                 return false;
@@ -144,23 +144,23 @@ public final class Memory {
     }
 
     /** This state with new pages in a range; the function takes the index within the range. */
-    Memory set(Range range, IntFunction<Page> page) {
-        return withProcess(range.mm(), replaced(process(range.mm()), range.va(), range.len(), page));
+    Memory withPages(Range range, IntFunction<Page> page) {
+        return withProcess(range.mm(), replaced(pagesOfProcess(range.mm()), range.va(), range.len(), page));
     }
 
     /** This state with a change applied to each page of a range. */
-    Memory update(Range range, UnaryOperator<Page> change) {
-        return set(range, i -> change.apply(page(range.page(i))));
+    Memory withEachPageChanged(Range range, UnaryOperator<Page> change) {
+        return withPages(range, i -> change.apply(page(range.page(i))));
     }
 
     /**
      * This state with a change applied to every page, in any process, that maps one of the {@code len} pages of the
      * file from {@code offset} on.
      */
-    Memory updateMappers(int offset, int len, UnaryOperator<Page> change) {
+    Memory withFileMappingsChanged(int offset, int len, UnaryOperator<Page> change) {
         Memory memory = this;
         for (int mm = 0; mm < PROCESSES; mm++) {
-            memory = memory.update(new Range(mm, 0, process(mm).size()), page -> {
+            memory = memory.withEachPageChanged(new Range(mm, 0, pagesOfProcess(mm).size()), page -> {
                 int pageOffset = page.vma().offset();
                 boolean mapsPart = page.vma().fileBacked() && pageOffset >= offset && pageOffset < offset + len;
                 return mapsPart ? change.apply(page) : page;
@@ -180,27 +180,27 @@ public final class Memory {
      */
     Memory writeFile(int offset, int len, UnaryOperator<Content> change) {
         Memory withPossibleCopies =
-                updateMappers(offset, len, page -> page.vma().shared() ? page : page.or(valuesIfCopied(page)));
+                withFileMappingsChanged(offset, len, page -> page.vma().shared() ? page : page.withAlternatives(valuesIfCopied(page)));
         return withPossibleCopies.withFile(offset, len, contents -> Sets.map(contents, change));
     }
 
     /** The values that a page would have if it had been copied from the file now. */
-    private Set<Value> valuesIfCopied(Page page) {
+    private Set<PageValue> valuesIfCopied(Page page) {
         return Sets.flatMap(page.values(), value -> privateCopies(page.vma(), value));
     }
 
-    private Set<Value> privateCopies(Vma vma, Value value) {
+    private Set<PageValue> privateCopies(Vma vma, PageValue value) {
         return Sets.map(
-                contents(vma, value), content -> new Value(content, /* lazyFree= */ false, value.writeProtected()));
+                possibleContents(vma, value), content -> new PageValue(content, /* lazyFree= */ false, value.writeProtected()));
     }
 
     /** Whether two states have the same processes, each with the same VMAs. */
-    boolean sameVmas(Memory other) {
+    boolean hasSameVmas(Memory other) {
         for (int mm = 0; mm < PROCESSES; mm++) {
-            if (alive(mm) != other.alive(mm)) {
+            if (isAlive(mm) != other.isAlive(mm)) {
                 return false;
             }
-            for (int va = 0; va < process(mm).size(); va++) {
+            for (int va = 0; va < pagesOfProcess(mm).size(); va++) {
                 if (!vma(mm, va).equals(other.vma(mm, va))) {
                     return false;
                 }
@@ -213,14 +213,14 @@ public final class Memory {
      * Merges two states that have the same VMAs, for when either state may be the true one. Each page gets the union of
      * its possible contents.
      */
-    Memory join(Memory other) {
+    Memory unionWith(Memory other) {
         Memory joined =
                 new Memory(setup, processes, replaced(file, 0, pages(), i -> Sets.union(file(i), other.file(i))));
         for (int mm = 0; mm < PROCESSES; mm++) {
-            Range whole = new Range(mm, 0, process(mm).size());
-            joined = joined.set(whole, i -> {
+            Range whole = new Range(mm, 0, pagesOfProcess(mm).size());
+            joined = joined.withPages(whole, i -> {
                 Page otherPage = other.page(whole.page(i));
-                return page(whole.page(i)).or(otherPage.values());
+                return page(whole.page(i)).withAlternatives(otherPage.values());
             });
         }
         return joined;

@@ -6,15 +6,15 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 /** The {@link Rule}s of mlock, munlock and the count of locked pages ({@code mlock_fixup}). */
 final class MemoryLocks {
     /** Sets the flag first and then faults pages in, so the range is locked even if that fails. */
-    static final Rule MLOCK = new Rule(Rule.every(Vma::mapped), Rule.ALWAYS, MemoryLocks::judgeMlock, MemoryLocks::lock);
+    static final Rule MLOCK = new Rule(Rule.everyVma(Vma::mapped), Rule.ALWAYS, MemoryLocks::judgeMlock, MemoryLocks::lock);
 
     /** Clears {@code VM_LOCKED}. */
     static final Rule MUNLOCK =
-            Rule.changing(Rule.every(Vma::mapped), Rule.eachPage(page -> page.with(Flag.LOCKED, false)));
+            Rule.succeedingWithEffect(Rule.everyVma(Vma::mapped), Rule.changingEachPage(page -> page.with(Flag.LOCKED, false)));
 
     /** {@code VmLck} in {@code /proc/self/status}, in pages. */
-    static final Rule VMLCK = Rule.observing(Rule.ALWAYS, (memory, call, seen) -> {
-        long locked = memory.process(call.mm()).stream()
+    static final Rule VMLCK = Rule.checkingObservation(Rule.ALWAYS, (memory, call, seen) -> {
+        long locked = memory.pagesOfProcess(call.mm()).stream()
                 .filter(page -> page.vma().has(Flag.LOCKED))
                 .count();
         if (seen.result() != locked) {
@@ -27,17 +27,17 @@ final class MemoryLocks {
 
     private static Memory judgeMlock(Memory memory, Call call, Observation seen) throws Violation {
         boolean mustSucceed = !seen.mayFail() && canFaultIn(memory, call);
-        return mustSucceed ? Rule.returns(0, memory, seen) : memory;
+        return mustSucceed ? Rule.requireResult(0, memory, seen) : memory;
     }
 
     /** Linux does not set {@code VM_LOCKED} on hugetlb and droppable VMAs. */
     private static Memory lock(Memory memory, Call call) {
-        return memory.update(
-                call.range(), page -> page.with(Flag.LOCKED, !memory.hugetlb() && !page.vma().has(Flag.DROPPABLE)));
+        return memory.withEachPageChanged(
+                call.range(), page -> page.with(Flag.LOCKED, !memory.usesHugetlb() && !page.vma().has(Flag.DROPPABLE)));
     }
 
     /** Whether every page of the range can be faulted in, so that mlock must return 0. */
     private static boolean canFaultIn(Memory memory, Call call) {
-        return memory.all(call.range(), vma -> vma.permits(Flag.READ) && !vma.registered());
+        return memory.allVmasMatch(call.range(), vma -> vma.permits(Flag.READ) && !vma.hasUserfaultfd());
     }
 }

@@ -19,7 +19,7 @@ final class MteAccessResults {
     /** The right result of the call. */
     static long expected(Call call) {
         Call settings = MteStateResults.settingsAfterEvent(call);
-        String accessKind = call.word(Arg.BY);
+        String accessKind = call.valueText(Arg.BY);
         // A pointer with the right tag passes every check, which is the same as no check.
         boolean hasRightTag = call.get(Arg.TAG) == ThreadAbi.MEMORY_TAG;
         String mode = hasRightTag ? NO_CHECK : checkMode(settings, /* writes= */ accessKind.endsWith("store"));
@@ -35,7 +35,7 @@ final class MteAccessResults {
         if (settings.has(Arg.STORE_ONLY) && !writes) {
             return NO_CHECK;
         }
-        String mode = settings.word(settings.is(Arg.CHECKS, "both") ? Arg.PREFERRED : Arg.CHECKS);
+        String mode = settings.valueText(settings.is(Arg.CHECKS, "both") ? Arg.PREFERRED : Arg.CHECKS);
         if (!mode.equals("asymm")) {
             return mode;
         }

@@ -23,7 +23,7 @@ final class MteStateResults {
 
     /** Whether the other arguments of {@code mte.state} let it observe what its {@code show=} asks for. */
     static boolean isObservable(Call call) {
-        return switch (call.word(Arg.SHOW)) {
+        return switch (call.valueText(Arg.SHOW)) {
             // These two are not tested across an event. The tracer reads the register set before the event happens.
             case "regset", "boot-preferred" -> !call.has(Arg.ACROSS);
             // Only a new program is sure to have its initial mappings.
@@ -37,7 +37,7 @@ final class MteStateResults {
     /** The right result of {@code mte.state}, for the value that its {@code show=} asks for. */
     static long expected(Call call) {
         Call settings = settingsAfterEvent(call);
-        return switch (call.word(Arg.SHOW)) {
+        return switch (call.valueText(Arg.SHOW)) {
             // The settings, packed as in the argument of PR_SET_TAGGED_ADDR_CTRL.
             case "control", "regset" ->
                 settings.get(Arg.ENABLE)
@@ -66,7 +66,7 @@ final class MteStateResults {
      * clear.
      */
     static Call settingsAfterEvent(Call call) {
-        return switch (call.word(Arg.ACROSS)) {
+        return switch (call.valueText(Arg.ACROSS)) {
             // A call without arguments has the default settings.
             case "exec" -> Call.of(call.type());
             case "handler" -> call.with(Arg.TCO, false);
@@ -76,7 +76,7 @@ final class MteStateResults {
 
     /** Decodes a result of {@code mte.state}. */
     static String describe(Call call, long result) {
-        return switch (call.word(Arg.SHOW)) {
+        return switch (call.valueText(Arg.SHOW)) {
             case "control", "regset" -> describeControl(result);
             case "tco" -> "PSTATE.TCO=" + result;
             case "generated-tags" -> "the tags " + BitSet.valueOf(new long[] {result});

@@ -48,7 +48,7 @@ public record Observation(long result, List<Access> pages, boolean mayFail) {
                 return new Mismatch(Kind.WRONG_FAULT, page, /* granule= */ 0, access.fault().ordinal(), List.of(fault));
             }
             for (Field field : Field.values()) {
-                int granule = expectedAccess.content().mismatch(access.content(), field, 0, Content.GRANULES);
+                int granule = expectedAccess.content().firstDifferingGranule(access.content(), field, 0, Content.GRANULES);
                 if (granule >= 0) {
                     Kind kind = field == Field.DATA ? Kind.WRONG_DATA : Kind.WRONG_TAGS;
                     long value = expectedAccess.content().get(field, granule);

@@ -8,17 +8,17 @@ import java.util.List;
 final class Processes {
 
     /** The child inherits VMAs, data and tags, but no mlock, pin or userfaultfd registration. */
-    static final Rule FORK = Rule.changing(Rule.ALWAYS, Processes::fork)
-            .limitedTo((memory, call) -> !memory.alive(call.get(Arg.CHILD)));
+    static final Rule FORK = Rule.succeedingWithEffect(Rule.ALWAYS, Processes::fork)
+            .definedOnlyIf((memory, call) -> !memory.isAlive(call.get(Arg.CHILD)));
 
     /** The process and its mappings are gone. The file keeps its content. */
-    static final Rule EXIT = Rule.changing(Rule.ALWAYS, (memory, call) -> memory.withProcess(call.mm(), List.of()));
+    static final Rule EXIT = Rule.succeedingWithEffect(Rule.ALWAYS, (memory, call) -> memory.withProcess(call.mm(), List.of()));
 
     private Processes() {}
 
     private static Memory fork(Memory memory, Call call) {
         List<Page> childPages =
-                memory.process(call.mm()).stream().map(Processes::inherited).toList();
+                memory.pagesOfProcess(call.mm()).stream().map(Processes::inherited).toList();
         return memory.withProcess(call.get(Arg.CHILD), childPages);
     }
 

@@ -58,13 +58,13 @@ public record Program(Call setup, List<Call> calls) {
      * Returns this program without its undefined calls. A call is undefined if the specification cannot predict what it
      * does in the state before it. The calls of an undefined race are tried one after the other instead.
      */
-    public Program defined() {
+    public Program withoutUndefinedCalls() {
         List<Call> kept = new ArrayList<>();
         Memory memory = Memory.initial(setup);
         Deque<Step> steps = new ArrayDeque<>(steps());
         while (!steps.isEmpty()) {
             Step step = steps.removeFirst();
-            Memory after = step.predict(memory);
+            Memory after = step.predictVmas(memory);
             if (after != null) {
                 kept.addAll(step.calls());
                 memory = after;
@@ -92,12 +92,12 @@ public record Program(Call setup, List<Call> calls) {
     }
 
     /** This program, cut off after the given number of calls. */
-    public Program first(int count) {
+    public Program firstCalls(int count) {
         return new Program(setup, calls.subList(0, count));
     }
 
     /** The same calls with {@link Arg#UNCHECKED}. */
-    public Program unchecked() {
+    public Program asUnchecked() {
         return new Program(setup.with(Arg.UNCHECKED, true), calls);
     }
 
@@ -114,7 +114,7 @@ public record Program(Call setup, List<Call> calls) {
     }
 
     /** This program with further calls. */
-    public Program then(List<Call> more) {
+    public Program followedBy(List<Call> more) {
         return new Program(setup, Stream.concat(calls.stream(), more.stream()).toList());
     }
 }

@@ -50,7 +50,7 @@ final class RaceLimits {
 
     /**
      * Calls that may be killed, since no other process can notice how far they got. The same holds for every call that
-     * is {@link CallType#invisible}.
+     * is {@link CallType#isInvisibleToProcess}.
      */
     private static final Set<CallType> KILLABLE =
             EnumSet.of(READ, PIN, MMAP, MUNMAP, MPROTECT, MREMAP, MLOCK, DONTNEED, FREE, GUARD_INSTALL, UFFD_MOVE);
@@ -77,20 +77,20 @@ final class RaceLimits {
 
     /** Whether the executor can run a step under the program's settings. */
     static boolean canRun(Memory memory, Step step) {
-        if (!Limits.consistent(memory.setup())) {
+        if (!ExecutorLimits.isConsistentSetup(memory.setup())) {
             return false;
         }
         Call first = step.first();
         if (first.has(Arg.KILL)) {
-            return !step.race() && mayBeKilled(memory, first.type()) && !needsToRunAlone(first);
+            return !step.isRace() && mayBeKilled(memory, first.type()) && !needsToRunAlone(first);
         }
-        if (step.race() && step.calls().stream().anyMatch(RaceLimits::needsToRunAlone)) {
+        if (step.isRace() && step.calls().stream().anyMatch(RaceLimits::needsToRunAlone)) {
             return false;
         }
         List<Call> secondThread = step.racingCalls();
         for (Call call : secondThread) {
             // All calls of the second thread must be in one live process, and must not race or be killed themselves.
-            boolean isInThreadsProcess = call.mm() == secondThread.get(0).mm() && memory.alive(call.mm());
+            boolean isInThreadsProcess = call.mm() == secondThread.get(0).mm() && memory.isAlive(call.mm());
             boolean isInterrupted = call.has(Arg.RACE) || call.has(Arg.KILL);
             if (!isInThreadsProcess || isInterrupted || !mayRaceWithEachOther(first.type(), call.type())) {
                 return false;
@@ -114,7 +114,7 @@ final class RaceLimits {
     private static boolean mayBeKilled(Memory memory, CallType type) {
         return !NEVER_RACED_OR_KILLED.contains(type)
                 && !NEVER_KILLED.contains(type)
-                && (KILLABLE.contains(type) || type.invisible() || memory.unchecked());
+                && (KILLABLE.contains(type) || type.isInvisibleToProcess() || memory.isUnchecked());
     }
 
     /** Whether a call in the first thread can race with a call in the second thread. */
@@ -123,7 +123,7 @@ final class RaceLimits {
             return false;
         }
         boolean changeSameSetting = first == second && NOT_REENTRANT.contains(first);
-        boolean bothNeedTheVcpu = first.byGuest() && second.byGuest();
+        boolean bothNeedTheVcpu = first.isByKvmGuest() && second.isByKvmGuest();
         boolean shareResource =
                 SHARING_A_RESOURCE.stream().anyMatch(group -> group.contains(first) && group.contains(second));
         return !changeSameSetting && !bothNeedTheVcpu && !shareResource;

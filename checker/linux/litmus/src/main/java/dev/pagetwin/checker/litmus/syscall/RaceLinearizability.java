@@ -15,7 +15,7 @@ final class RaceLinearizability {
 
     static boolean isLinearizable(Step race) {
         Call first = race.first();
-        if (!first.type().access() && !first.type().invisible() && !oneOrderExplainsAllPages(race)) {
+        if (!first.type().isMemoryAccess() && !first.type().isInvisibleToProcess() && !oneOrderExplainsAllPages(race)) {
             return false;
         }
         if (!race.calls().stream().allMatch(RaceLinearizability::isAtomicPerPage) || maySeeHalfOfMunmap(race)) {
@@ -37,11 +37,11 @@ final class RaceLinearizability {
      */
     private static boolean oneOrderExplainsAllPages(Step race) {
         boolean observesNothing = race.calls().stream()
-                .noneMatch(call -> call.type().access() || call.type().has(CallFlag.FILLS));
+                .noneMatch(call -> call.type().isMemoryAccess() || call.type().has(CallFlag.FILLS));
         List<Call> visibleCalls =
-                race.racingCalls().stream().filter(call -> !call.type().invisible()).toList();
+                race.racingCalls().stream().filter(call -> !call.type().isInvisibleToProcess()).toList();
         boolean accessesOnePage =
-                visibleCalls.stream().allMatch(call -> call.type().access() && nameSamePage(call, visibleCalls.get(0)));
+                visibleCalls.stream().allMatch(call -> call.type().isMemoryAccess() && nameSamePage(call, visibleCalls.get(0)));
         return observesNothing || accessesOnePage;
     }
 
@@ -54,7 +54,7 @@ final class RaceLinearizability {
     /** An access is atomic if it is one instruction. Of the other calls, only {@code vmlck} is not. */
     private static boolean isAtomicPerPage(Call call) {
         boolean oneInstruction = call.len() == 1 && !call.has(Arg.GRANULES) && call.type() != CallType.READ;
-        return call.type().access() ? oneInstruction : call.type() != CallType.VMLCK;
+        return call.type().isMemoryAccess() ? oneInstruction : call.type() != CallType.VMLCK;
     }
 
     /**
@@ -67,7 +67,7 @@ final class RaceLinearizability {
             return false;
         }
         long accessesOfProcess = race.calls().stream()
-                .filter(call -> call.type().access() && call.mm() == first.mm())
+                .filter(call -> call.type().isMemoryAccess() && call.mm() == first.mm())
                 .count();
         return accessesOfProcess > 1;
     }
@@ -78,7 +78,7 @@ final class RaceLinearizability {
         if (call.type() == CallType.FILE_WRITE && call.is(Arg.IO, "direct")) {
             return true;
         }
-        if (other.type().invisible()) {
+        if (other.type().isInvisibleToProcess()) {
             return false;
         }
         if (call.type() == CallType.MREMAP_FAR) {
@@ -94,7 +94,7 @@ final class RaceLinearizability {
         }
         // A page is zapped before it gets its guard marker, and reads as new in between.
         boolean isSameProcess = call.mm() == other.mm();
-        if (call.type() == CallType.GUARD_INSTALL && isSameProcess && other.type().access()) {
+        if (call.type() == CallType.GUARD_INSTALL && isSameProcess && other.type().isMemoryAccess()) {
             return call.range().overlaps(other.range());
         }
         return mayBeRepeatedAfterPartialEffect(call) || (isSameProcess && maySeePartialMremap(call, other));
@@ -102,7 +102,7 @@ final class RaceLinearizability {
 
     /** Whether {@code call} copies a granule in pieces, and one of the calls writes it. A read may see mixed bytes. */
     private static boolean mayTearGranule(Call call, Call other) {
-        boolean accessSameGranule = other.type().access() && call.get(Arg.GRANULE) == other.get(Arg.GRANULE);
+        boolean accessSameGranule = other.type().isMemoryAccess() && call.get(Arg.GRANULE) == other.get(Arg.GRANULE);
         boolean eitherWrites = call.type().takes(Arg.DATA) || other.type().takes(Arg.DATA);
         return call.type().has(CallFlag.TEARS) && accessSameGranule && eitherWrites;
     }
@@ -112,13 +112,13 @@ final class RaceLinearizability {
      * mmap, for example, may already have unmapped its destination.
      */
     private static boolean mayBeRepeatedAfterPartialEffect(Call call) {
-        return call.has(Arg.FAIL_NTH) && !call.type().access() && !call.type().invisible();
+        return call.has(Arg.FAIL_NTH) && !call.type().isMemoryAccess() && !call.type().isInvisibleToProcess();
     }
 
     /** An mremap moves its pages one after the other, so another call may find only some of them moved. */
     private static boolean maySeePartialMremap(Call call, Call other) {
         boolean movesSeveralPages = call.type() == CallType.MREMAP && call.len() > 1;
-        boolean mayNoticeMove = !other.type().access() || other.range().overlaps(call.destination());
+        boolean mayNoticeMove = !other.type().isMemoryAccess() || other.range().overlaps(call.destination());
         return movesSeveralPages && mayNoticeMove;
     }
 }

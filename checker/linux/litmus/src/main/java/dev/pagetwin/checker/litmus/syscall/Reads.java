@@ -21,29 +21,29 @@ import java.util.stream.Collectors;
  */
 final class Reads {
     /** Reads the data and tags of whole pages. */
-    static final Rule READ = Rule.observing(Rule.ALWAYS, judgeReadOf(Field.DATA, Field.TAG));
+    static final Rule READ = Rule.checkingObservation(Rule.ALWAYS, judgeReadOf(Field.DATA, Field.TAG));
 
     /** A load instruction, or {@code process_vm_readv}. */
-    static final Rule LOAD = Rule.observing(Rule.ALWAYS, judgeReadOf(Field.DATA));
+    static final Rule LOAD = Rule.checkingObservation(Rule.ALWAYS, judgeReadOf(Field.DATA));
 
     /** A read through {@code /proc/self/mem} ({@code __access_remote_vm}). */
-    static final Rule MEM_READ = LOAD.limitedTo(Rule.every(vma -> vma.permits(Flag.READ)));
+    static final Rule MEM_READ = LOAD.definedOnlyIf(Rule.everyVma(vma -> vma.permits(Flag.READ)));
 
     /** An {@code O_DIRECT} write to disk, for which the page is pinned ({@code bio_iov_iter_get_pages}). */
-    static final Rule DIRECT_WRITE = LOAD.limitedTo(Rule::noInjection);
+    static final Rule DIRECT_WRITE = LOAD.definedOnlyIf(Rule::hasNoInjectedFailure);
 
     /** A tag load instruction. */
-    static final Rule LDG = Rule.observing(Rule.ALWAYS, judgeReadOf(Field.TAG));
+    static final Rule LDG = Rule.checkingObservation(Rule.ALWAYS, judgeReadOf(Field.TAG));
 
     /** {@code PTRACE_PEEKMTETAGS} ({@code __access_remote_tags}). */
-    static final Rule PTRACE_PEEK = Rule.observing(Rule.every(Reads::showsTags), judgeReadOf(Field.TAG));
+    static final Rule PTRACE_PEEK = Rule.checkingObservation(Rule.everyVma(Reads::showsTags), judgeReadOf(Field.TAG));
 
     /**
      * A load through a tagged pointer, with synchronous tag checks. It is not combined with injected failures, since
      * the signal's code would then be lost.
      */
-    static final Rule CHECKED_LOAD = Rule.observing(Rule.every(vma -> vma.permits(Flag.READ)), Reads::checkedLoad)
-            .limitedTo(Rule::noInjection);
+    static final Rule CHECKED_LOAD = Rule.checkingObservation(Rule.everyVma(vma -> vma.permits(Flag.READ)), Reads::checkedLoad)
+            .definedOnlyIf(Rule::hasNoInjectedFailure);
 
     private Reads() {}
 
@@ -57,8 +57,8 @@ final class Reads {
         return (before, call, seen) -> {
             Memory memory = before;
             for (int i = 0; i < call.len(); i++) {
-                if (Faults.succeeded(memory, call, i, Flag.READ, seen)) {
-                    memory = read(memory, call, i, fields, seen.pages().get(i).content());
+                if (Faults.judgeAccessTookPlace(memory, call, i, Flag.READ, seen)) {
+                    memory = judgePageRead(memory, call, i, fields, seen.pages().get(i).content());
                 }
             }
             return memory;
@@ -66,11 +66,11 @@ final class Reads {
     }
 
     /** Checks what the call has read from its i-th page, and returns the state with only the contents that agree. */
-    static Memory read(Memory memory, Call call, int i, Field[] fields, Content seen) throws Violation {
+    static Memory judgePageRead(Memory memory, Call call, int i, Field[] fields, Content seen) throws Violation {
         Range pageRange = call.range().page(i);
-        Set<Content> possible = memory.contents(pageRange.mm(), pageRange.va());
+        Set<Content> possible = memory.possibleContents(pageRange.mm(), pageRange.va());
         Set<Content> matching = possible;
-        boolean seesTags = memory.page(pageRange).vma().has(Flag.MTE) || call.type().byGuest();
+        boolean seesTags = memory.page(pageRange).vma().has(Flag.MTE) || call.type().isByKvmGuest();
         for (Field field : fields) {
             if (field == Field.TAG && !seesTags) {
                 // Without PROT_MTE every tag must read as 0. The call below checks that. Its result is dropped, because
@@ -90,11 +90,11 @@ final class Reads {
             return memory.withFile(vma.offset(), /* len= */ 1, old -> matching);
         }
         // Keep each possible value of the page that has at least one matching content.
-        return memory.update(
+        return memory.withEachPageChanged(
                 pageRange,
                 page -> new Page(
                         vma,
-                        Sets.filter(page.now(), value -> Sets.any(memory.contents(vma, value), matching::contains))));
+                        Sets.filter(page.valuesAfterPossibleReclaim(), value -> Sets.any(memory.possibleContents(vma, value), matching::contains))));
     }
 
     /**
@@ -106,7 +106,7 @@ final class Reads {
             throws Violation {
         int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
         // Gives the first granule in which a content differs from what was read, or a negative number if it agrees.
-        ToIntFunction<Content> firstWrongGranule = content -> content.mismatch(seen, field, call.get(Arg.GRANULE), count);
+        ToIntFunction<Content> firstWrongGranule = content -> content.firstDifferingGranule(seen, field, call.get(Arg.GRANULE), count);
         Set<Content> matching = Sets.filter(possible, content -> firstWrongGranule.applyAsInt(content) < 0);
         if (!matching.isEmpty()) {
             return matching;
@@ -135,14 +135,14 @@ final class Reads {
 
     /** Keeps only the contents whose tag explains why the load has passed or failed its tag check. */
     private static Memory checkedLoad(Memory memory, Call call, Observation seen) throws Violation {
-        if (!Faults.succeeded(memory, call, 0, Flag.READ, seen)) {
+        if (!Faults.judgeAccessTookPlace(memory, call, 0, Flag.READ, seen)) {
             return memory;
         }
         Fault fault = seen.pages().get(0).fault();
         // Without PROT_MTE no tag is checked, whatever the page has.
         boolean checksTags = memory.vma(call.mm(), call.va()).has(Flag.MTE);
         boolean hasPassed = fault == Fault.NONE;
-        Set<Content> matching = Sets.filter(memory.contents(call.mm(), call.va()), content -> {
+        Set<Content> matching = Sets.filter(memory.possibleContents(call.mm(), call.va()), content -> {
             boolean wouldPass = !checksTags || content.get(Field.TAG, call.get(Arg.GRANULE)) == call.get(Arg.TAG);
             return wouldPass == hasPassed;
         });

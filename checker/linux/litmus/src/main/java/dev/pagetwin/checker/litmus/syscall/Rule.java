@@ -33,13 +33,13 @@ record Rule(
     private static final Judge ANY_RESULT_OF_INVISIBLE_CALL = (memory, call, seen) -> memory;
 
     /** A call that may return anything, and must change no data, tag or VMA. */
-    static final Rule INVISIBLE = observing(ALWAYS, ANY_RESULT_OF_INVISIBLE_CALL);
+    static final Rule INVISIBLE = checkingObservation(ALWAYS, ANY_RESULT_OF_INVISIBLE_CALL);
 
     /** A folio split is invisible. */
-    static final Rule SPLIT = INVISIBLE.limitedTo(Rule::isSplitOrderAlwaysSupported);
+    static final Rule SPLIT = INVISIBLE.definedOnlyIf(Rule::isSplitOrderAlwaysSupported);
 
     /** A call that the specification defines in no state. */
-    static final Rule UNDEFINED = changing(ALWAYS, NO_EFFECT).limitedTo(ALWAYS.negate());
+    static final Rule UNDEFINED = succeedingWithEffect(ALWAYS, NO_EFFECT).definedOnlyIf(ALWAYS.negate());
 
     /** Checks what a call has observed, and returns the state that remains possible. */
     interface Judge {
@@ -48,22 +48,22 @@ record Rule(
     }
 
     /** The rule of a call that changes no VMA, and whose observation {@code judge} checks. */
-    static Rule observing(BiPredicate<Memory, Call> precondition, Judge judge) {
+    static Rule checkingObservation(BiPredicate<Memory, Call> precondition, Judge judge) {
         return new Rule(precondition, ALWAYS, judge, NO_EFFECT);
     }
 
     /** The rule of a call that must return 0, and has this effect. */
-    static Rule changing(BiPredicate<Memory, Call> precondition, BiFunction<Memory, Call, Memory> effect) {
-        return new Rule(precondition, ALWAYS, (memory, call, seen) -> returns(0, memory, seen), effect);
+    static Rule succeedingWithEffect(BiPredicate<Memory, Call> precondition, BiFunction<Memory, Call, Memory> effect) {
+        return new Rule(precondition, ALWAYS, (memory, call, seen) -> requireResult(0, memory, seen), effect);
     }
 
     /** Returns this rule with one more precondition. */
-    Rule requiring(BiPredicate<Memory, Call> more) {
+    Rule withPrecondition(BiPredicate<Memory, Call> more) {
         return new Rule(precondition.and(more), limit, judge, effect);
     }
 
     /** Returns this rule with one more limit. */
-    Rule limitedTo(BiPredicate<Memory, Call> more) {
+    Rule definedOnlyIf(BiPredicate<Memory, Call> more) {
         return new Rule(precondition, limit.and(more), judge, effect);
     }
 
@@ -82,7 +82,7 @@ record Rule(
     }
 
     /** Checks the call's result, and returns the state unchanged. */
-    static Memory returns(long expected, Memory memory, Observation seen) throws Violation {
+    static Memory requireResult(long expected, Memory memory, Observation seen) throws Violation {
         if (seen.result() != expected) {
             throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), expected);
         }
@@ -90,33 +90,33 @@ record Rule(
     }
 
     /** Whether the VMA of every page that the call names passes the test. */
-    static BiPredicate<Memory, Call> every(Predicate<Vma> test) {
-        return (memory, call) -> memory.all(call.range(), test);
+    static BiPredicate<Memory, Call> everyVma(Predicate<Vma> test) {
+        return (memory, call) -> memory.allVmasMatch(call.range(), test);
     }
 
     /** An effect on every page that the call names. */
-    static BiFunction<Memory, Call, Memory> eachPage(UnaryOperator<Page> change) {
-        return (memory, call) -> memory.update(call.range(), change);
+    static BiFunction<Memory, Call, Memory> changingEachPage(UnaryOperator<Page> change) {
+        return (memory, call) -> memory.withEachPageChanged(call.range(), change);
     }
 
-    static boolean noInjection(Memory memory, Call call) {
+    static boolean hasNoInjectedFailure(Memory memory, Call call) {
         return !call.has(Arg.FAIL_NTH);
     }
 
     /** Whether no injected failure and no memory limit can make the call fail. */
-    static boolean noShortage(Memory memory, Call call) {
-        return noInjection(memory, call)
+    static boolean hasNoCauseToFail(Memory memory, Call call) {
+        return hasNoInjectedFailure(memory, call)
                 && !memory.setup().has(Arg.LIMIT)
                 && !memory.setup().has(Arg.IO_ERRORS);
     }
 
-    static boolean notHugetlb(Memory memory, Call call) {
-        return !memory.hugetlb();
+    static boolean isNotHugetlb(Memory memory, Call call) {
+        return !memory.usesHugetlb();
     }
 
     /** Every kernel can split any folio to order 0, and an anonymous folio to order 2 or more. */
     private static boolean isSplitOrderAlwaysSupported(Memory memory, Call call) {
         int order = call.get(Arg.ORDER);
-        return order == 0 || (order > 1 && memory.all(call.range(), Vma::anonymous));
+        return order == 0 || (order > 1 && memory.allVmasMatch(call.range(), Vma::anonymous));
     }
 }

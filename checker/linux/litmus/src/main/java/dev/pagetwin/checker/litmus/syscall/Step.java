@@ -24,7 +24,7 @@ public record Step(List<Call> calls) {
         return calls.subList(1, calls.size());
     }
 
-    public boolean race() {
+    public boolean isRace() {
         return calls.size() > 1;
     }
 
@@ -34,21 +34,21 @@ public record Step(List<Call> calls) {
      *
      * @return null if the specification does not define the step. A race must leave the same VMAs in every order.
      */
-    public @Nullable Memory predict(Memory before) {
+    public @Nullable Memory predictVmas(Memory before) {
         boolean hasAllRacingCalls = first().get(Arg.RACE) == calls.size() - 1;
         if (!hasAllRacingCalls || !RaceLimits.canRun(before, this)) {
             return null;
         }
-        if (race() && !before.unchecked() && !RaceLinearizability.isLinearizable(this)) {
+        if (isRace() && !before.isUnchecked() && !RaceLinearizability.isLinearizable(this)) {
             return null;
         }
         Memory after = null;
-        for (List<Integer> order : orders()) {
+        for (List<Integer> order : possibleOrders()) {
             Memory memory = predictInOrder(before, order);
             if (memory == null) {
                 return null;
             }
-            if (after != null && !before.unchecked() && !after.sameVmas(memory)) {
+            if (after != null && !before.isUnchecked() && !after.hasSameVmas(memory)) {
                 return null;
             }
             after = memory;
@@ -62,24 +62,24 @@ public record Step(List<Call> calls) {
         for (int index : order) {
             Call call = calls.get(index);
             boolean isDefined = memory.defines(call);
-            if (!isDefined && !Limits.allowUndefined(memory, call)) {
+            if (!isDefined && !ExecutorLimits.allowsUndefinedCall(memory, call)) {
                 return null;
             }
             // With unchecked=yes a call may be undefined. We take it to change nothing, unless it is killed.
             if (isDefined || call.has(Arg.KILL)) {
-                memory = effect(memory, call);
+                memory = applyEffect(memory, call);
             }
         }
         return memory;
     }
 
     /** Applies a call's effect. A killed call has the effect of an exit. */
-    static Memory effect(Memory memory, Call call) {
+    static Memory applyEffect(Memory memory, Call call) {
         return (call.has(Arg.KILL) ? Processes.EXIT : call.rule()).effect().apply(memory, call);
     }
 
     /** The orders in which the calls may take effect, as lists of their indexes. For three calls: 012, 102 and 120. */
-    List<List<Integer>> orders() {
+    List<List<Integer>> possibleOrders() {
         List<List<Integer>> orders = new ArrayList<>();
         for (int position = 0; position < calls.size(); position++) {
             List<Integer> order = new ArrayList<>();

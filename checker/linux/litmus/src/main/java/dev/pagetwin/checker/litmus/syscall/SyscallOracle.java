@@ -32,17 +32,17 @@ public record SyscallOracle(List<Memory> states) {
      * @throws Violation if no state and no order of the calls explains them
      */
     public SyscallOracle after(Step step, List<Observation> seen) throws Violation {
-        if (memory().unchecked()) {
+        if (memory().isUnchecked()) {
             // With unchecked=yes, only munmap.all is judged: no locked or hugetlb page may still be counted after it.
             if (step.first().type() == CallType.MUNMAP_ALL) {
-                Rule.returns(0, memory(), seen.get(0));
+                Rule.requireResult(0, memory(), seen.get(0));
             }
             return this;
         }
         List<Memory> next = new ArrayList<>();
         List<Violation> violations = new ArrayList<>();
         for (Memory state : states) {
-            for (List<Integer> order : step.orders()) {
+            for (List<Integer> order : step.possibleOrders()) {
                 try {
                     Memory after = judgeInOrder(state, step, order, seen);
                     if (!next.contains(after)) {
@@ -57,7 +57,7 @@ public record SyscallOracle(List<Memory> states) {
             throw violations.get(0);
         }
         if (mayOrderEachPageDifferently(step) || next.size() > MAX_STATES) {
-            return new SyscallOracle(List.of(next.stream().reduce(Memory::join).orElseThrow()));
+            return new SyscallOracle(List.of(next.stream().reduce(Memory::unionWith).orElseThrow()));
         }
         return new SyscallOracle(next);
     }
@@ -69,8 +69,8 @@ public record SyscallOracle(List<Memory> states) {
      */
     private static boolean mayOrderEachPageDifferently(Step step) {
         List<Call> secondThread = step.racingCalls();
-        boolean secondIsSingleAccess = secondThread.size() == 1 && secondThread.get(0).type().access();
-        return step.race() && !step.first().type().access() && !secondIsSingleAccess;
+        boolean secondIsSingleAccess = secondThread.size() == 1 && secondThread.get(0).type().isMemoryAccess();
+        return step.isRace() && !step.first().type().isMemoryAccess() && !secondIsSingleAccess;
     }
 
     /** Applies the calls of a step in one order, and checks their observations. */
@@ -88,7 +88,7 @@ public record SyscallOracle(List<Memory> states) {
                     throw violation.inCall(index);
                 }
             }
-            memory = WriteProtection.afterWriteFaults(Step.effect(memory, call), call);
+            memory = WriteProtection.afterWriteFaults(Step.applyEffect(memory, call), call);
         }
         return memory;
     }
@@ -98,9 +98,9 @@ public record SyscallOracle(List<Memory> states) {
      * race with a truncation. Even then it must never return wrong contents.
      */
     private static boolean mayFail(Memory memory, Step step, Call call) {
-        if (!Rule.noShortage(memory, call)) {
+        if (!Rule.hasNoCauseToFail(memory, call)) {
             return true;
         }
-        return step.race() && step.calls().stream().anyMatch(other -> other.type() == CallType.TRUNCATE);
+        return step.isRace() && step.calls().stream().anyMatch(other -> other.type() == CallType.TRUNCATE);
     }
 }

@@ -21,12 +21,12 @@ final class TagRanges {
     private static final int MAX_BASE_PAGES = 32;
 
     /** Reads or writes the tags of a range in one request. */
-    static final Rule COPY = Rule.observing(Rule.ALWAYS, TagRanges::copy)
-            .limitedTo(Rule::noShortage)
-            .limitedTo((memory, call) -> call.len() <= MAX_PAGES && !memory.unchecked() && !forcesHugetlb(memory, call))
-            .limitedTo((memory, call) -> !call.has(Arg.CUT) || !memory.hugetlb())
-            .limitedTo((memory, call) -> basePages(memory, call) <= MAX_BASE_PAGES)
-            .limitedTo(Rule.every(vma -> !vma.mapped() || (vma.has(Flag.READ) && !vma.registered())));
+    static final Rule COPY = Rule.checkingObservation(Rule.ALWAYS, TagRanges::copy)
+            .definedOnlyIf(Rule::hasNoCauseToFail)
+            .definedOnlyIf((memory, call) -> call.len() <= MAX_PAGES && !memory.isUnchecked() && !forcesHugetlb(memory, call))
+            .definedOnlyIf((memory, call) -> !call.has(Arg.CUT) || !memory.usesHugetlb())
+            .definedOnlyIf((memory, call) -> basePages(memory, call) <= MAX_BASE_PAGES)
+            .definedOnlyIf(Rule.everyVma(vma -> !vma.mapped() || (vma.has(Flag.READ) && !vma.hasUserfaultfd())));
 
     private TagRanges() {}
 
@@ -42,7 +42,7 @@ final class TagRanges {
                 // The buffer is too short for the last page. KVM may clear the tags that it has failed to fetch.
                 if (writes) {
                     Call storeZeroTags = Call.of(CallType.STG);
-                    memory = memory.join(withTagsWritten(memory, pageRange, storeZeroTags, /* i= */ 0));
+                    memory = memory.unionWith(withTagsWritten(memory, pageRange, storeZeroTags, /* i= */ 0));
                 }
                 isStillCopying = false;
             }
@@ -52,12 +52,12 @@ final class TagRanges {
                 throw Violation.fault(call, i, access.fault(), expected);
             } else if (isStillCopying && writes) {
                 memory =
-                        withTagsWritten(memory, pageRange, call.as(CallType.STG).with(Arg.GRANULE, firstGranule), i);
+                        withTagsWritten(memory, pageRange, call.withType(CallType.STG).with(Arg.GRANULE, firstGranule), i);
             } else if (isStillCopying) {
                 // A READ is judged on all tags of the page. A ptrace request that starts within the page is judged
                 // only on its first tag.
-                Call read = firstGranule == 0 && !call.type().byGuest() ? call.as(CallType.READ) : call;
-                memory = Reads.read(memory, read, i, new Field[] {Field.TAG}, access.content());
+                Call read = firstGranule == 0 && !call.type().isByKvmGuest() ? call.withType(CallType.READ) : call;
+                memory = Reads.judgePageRead(memory, read, i, new Field[] {Field.TAG}, access.content());
             }
         }
         return memory;
@@ -65,22 +65,22 @@ final class TagRanges {
 
     private static boolean isAccessible(Memory memory, Call call, boolean writes) {
         Vma vma = memory.vma(call.mm(), call.va());
-        if (call.type().byGuest()) {
+        if (call.type().isByKvmGuest()) {
             return writes ? vma.permits(Flag.WRITE) && !call.has(Arg.LOG) : vma.permits(Flag.READ);
         }
-        return writes ? Writes.pokeable(memory, call) : Reads.showsTags(vma);
+        return writes ? Writes.canPokeTags(memory, call) : Reads.showsTags(vma);
     }
 
     /** The state after the i-th page has got its tags, from the granule of {@code stg} to the end of the page. */
     private static Memory withTagsWritten(Memory memory, Range pageRange, Call stg, int i) {
         Call toEnd = stg.with(Arg.GRANULES, Content.GRANULES - stg.get(Arg.GRANULE));
-        return Writes.written(memory, pageRange, memory.page(pageRange).now(), Writes.change(toEnd, i));
+        return Writes.afterWrite(memory, pageRange, memory.page(pageRange).valuesAfterPossibleReclaim(), Writes.contentChange(toEnd, i));
     }
 
     /** Whether the call pokes a read-only hugetlb page. Releases differ in whether a tracer may do that. */
     private static boolean forcesHugetlb(Memory memory, Call call) {
         return call.type() == CallType.PTRACE_POKE_RANGE
-                && !memory.all(call.range(), vma -> !vma.has(Flag.HUGETLB) || vma.has(Flag.WRITE));
+                && !memory.allVmasMatch(call.range(), vma -> !vma.has(Flag.HUGETLB) || vma.has(Flag.WRITE));
     }
 
     /** The call's length in base pages. A hugetlb page consists of several. */

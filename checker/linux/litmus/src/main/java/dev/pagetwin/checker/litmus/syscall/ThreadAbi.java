@@ -27,7 +27,7 @@ public final class ThreadAbi {
 
     /** {@code mte.state} reads one of a thread's MTE settings. */
     static final Rule STATE =
-            expectingResult(MteStateResults::expected, MteStateResults::describe).limitedTo((memory, call) -> MteStateResults.isObservable(call));
+            expectingResult(MteStateResults::expected, MteStateResults::describe).definedOnlyIf((memory, call) -> MteStateResults.isObservable(call));
 
     /**
      * {@code mte.access} makes one access under the thread's tag check mode. Two kinds of call are left undefined. If
@@ -35,9 +35,9 @@ public final class ThreadAbi {
      * the machine's own setting. And {@code amid=yes} is only for accesses by the kernel.
      */
     static final Rule ACCESS = expectingResult(MteAccessResults::expected, (call, result) -> MteAccessResults.describe(result))
-            .limitedTo((memory, call) -> !call.is(Arg.CHECKS, "both") || call.has(Arg.PREFERRED))
-            .limitedTo(
-                    (memory, call) -> !call.has(Arg.AMID) || call.word(Arg.BY).startsWith("kernel"));
+            .definedOnlyIf((memory, call) -> !call.is(Arg.CHECKS, "both") || call.has(Arg.PREFERRED))
+            .definedOnlyIf(
+                    (memory, call) -> !call.has(Arg.AMID) || call.valueText(Arg.BY).startsWith("kernel"));
 
     /**
      * {@code mte.pointer} passes a pointer to a system call. The system call must refuse exactly if the pointer
@@ -45,7 +45,7 @@ public final class ThreadAbi {
      */
     static final Rule POINTER = expectingResult(
             call -> couldMakeAlias(call) && call.has(Arg.TAG) ? POINTER_REFUSED : POINTER_ACCEPTED,
-            (call, result) -> (result == POINTER_REFUSED ? "a refusal by " : "success of ") + call.word(Arg.IN));
+            (call, result) -> (result == POINTER_REFUSED ? "a refusal by " : "success of ") + call.valueText(Arg.IN));
 
     /** {@code mte.refusal} makes an invalid request, which must get its documented result. */
     static final Rule REFUSAL = judgingResult(ThreadAbi::judgeRefusal);
@@ -69,7 +69,7 @@ public final class ThreadAbi {
 
     /** Whether {@code mte.pointer} passes its address where a tag would give one page two addresses. */
     public static boolean couldMakeAlias(Call call) {
-        return switch (call.word(Arg.IN)) {
+        return switch (call.valueText(Arg.IN)) {
             case "brk", "mmap", "mmap-hint", "mremap-to", "shmat", "shmdt", "uffd-range", "uffd-dst" -> true;
             default -> false;
         };
@@ -80,7 +80,7 @@ public final class ThreadAbi {
      * the document of 6.12 says EOPNOTSUPP. Both are accepted.
      */
     private static Memory judgeRefusal(Memory memory, Call call, Observation seen) throws Violation {
-        String request = call.word(Arg.OF);
+        String request = call.valueText(Arg.OF);
         if (request.endsWith("untagged") && Errno.text(seen.result()).equals("EOPNOTSUPP")) {
             return memory;
         }
@@ -95,7 +95,7 @@ public final class ThreadAbi {
             default -> "EINVAL";
         };
         // With a short buffer, the request succeeds for the tags that fit. Every other request gets its error.
-        return Rule.returns(request.endsWith("short") ? SHORT_BUFFER : Errno.result(error), memory, seen);
+        return Rule.requireResult(request.endsWith("short") ? SHORT_BUFFER : Errno.resultOfName(error), memory, seen);
     }
 
     /** Encodes effects as a result of {@code mte.access}. */
@@ -124,6 +124,6 @@ public final class ThreadAbi {
 
     /** The rule for a call that changes no memory, and whose result {@code judge} checks. */
     private static Rule judgingResult(Rule.Judge judge) {
-        return Rule.observing(Rule.ALWAYS, judge).limitedTo(Rule::noShortage);
+        return Rule.checkingObservation(Rule.ALWAYS, judge).definedOnlyIf(Rule::hasNoCauseToFail);
     }
 }

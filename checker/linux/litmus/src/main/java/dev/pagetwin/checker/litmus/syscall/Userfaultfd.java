@@ -3,7 +3,7 @@ package dev.pagetwin.checker.litmus.syscall;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Page;
 import dev.pagetwin.checker.litmus.syscall.page.Sets;
-import dev.pagetwin.checker.litmus.syscall.page.Value;
+import dev.pagetwin.checker.litmus.syscall.page.PageValue;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.List;
@@ -20,34 +20,34 @@ final class Userfaultfd {
     private static final Content SOURCE =
             Content.ZERO.with(Content.Field.DATA, 0, Content.GRANULES, unused -> Content.COPIED);
 
-    private static final BiPredicate<Memory, Call> REGISTERED = Rule.every(Vma::registered);
+    private static final BiPredicate<Memory, Call> REGISTERED = Rule.everyVma(Vma::hasUserfaultfd);
 
     /**
      * {@code UFFDIO_REGISTER} replaces the range's modes. If the new modes lack write protection, a page may still keep
      * its write-protect PTE bit.
      */
-    static final Rule REGISTER = Rule.changing(Userfaultfd::registrable, Userfaultfd::register)
-            .limitedTo(Rule.every(vma -> !vma.has(Flag.GUARD)));
+    static final Rule REGISTER = Rule.succeedingWithEffect(Userfaultfd::registrable, Userfaultfd::register)
+            .definedOnlyIf(Rule.everyVma(vma -> !vma.has(Flag.GUARD)));
 
     /** {@code UFFDIO_UNREGISTER}: accesses to the range are no longer userfaults. */
     static final Rule UNREGISTER =
-            Rule.changing(Rule.ALWAYS, Rule.eachPage(Page::unregistered)).limitedTo(REGISTERED);
+            Rule.succeedingWithEffect(Rule.ALWAYS, Rule.changingEachPage(Page::unregistered)).definedOnlyIf(REGISTERED);
 
     /** {@code UFFDIO_COPY}: new pages with the source's data and tags 0 ({@code mfill_atomic}). */
-    static final Rule COPY = Rule.observing(
+    static final Rule COPY = Rule.checkingObservation(
             (memory, call) ->
-                    memory.all(call.range(), vma -> call.has(Arg.WP) ? vma.has(Flag.UFFD_WP) : vma.registered()),
+                    memory.allVmasMatch(call.range(), vma -> call.has(Arg.WP) ? vma.has(Flag.UFFD_WP) : vma.hasUserfaultfd()),
             forEachPageDone((memory, call, i) -> fill(memory, call, i, SOURCE)));
 
     /** {@code UFFDIO_ZEROPAGE}: fills missing pages with zero data and tags. */
     static final Rule ZERO =
-            Rule.observing(REGISTERED, forEachPageDone((memory, call, i) -> fill(memory, call, i, Content.ZERO)));
+            Rule.checkingObservation(REGISTERED, forEachPageDone((memory, call, i) -> fill(memory, call, i, Content.ZERO)));
 
     /** {@code UFFDIO_CONTINUE} only maps what the file has. */
-    static final Rule CONTINUE = Rule.observing(Rule.every(vma -> vma.has(Flag.UFFD_MINOR)), Rule.ANY_RESULT);
+    static final Rule CONTINUE = Rule.checkingObservation(Rule.everyVma(vma -> vma.has(Flag.UFFD_MINOR)), Rule.ANY_RESULT);
 
     /** {@code UFFDIO_MOVE}: data and tags move, write protection does not ({@code move_pages_pte}). */
-    static final Rule MOVE = Rule.observing(Userfaultfd::movable, forEachPageDone(Userfaultfd::move));
+    static final Rule MOVE = Rule.checkingObservation(Userfaultfd::movable, forEachPageDone(Userfaultfd::move));
 
     private Userfaultfd() {}
 
@@ -71,20 +71,20 @@ final class Userfaultfd {
     }
 
     private static boolean registrable(Memory memory, Call call) {
-        boolean mayReplaceWp = call.has(Arg.ENDS_WP) || call.word(Arg.MODE).contains("wp");
+        boolean mayReplaceWp = call.has(Arg.ENDS_WP) || call.valueText(Arg.MODE).contains("wp");
         boolean needsFile = call.is(Arg.MODE, "minor");
-        return memory.all(call.range(), vma -> {
-            boolean isSupported = vma.mapped() && !vma.has(Flag.DROPPABLE) && !memory.onDisk(vma);
+        return memory.allVmasMatch(call.range(), vma -> {
+            boolean isSupported = vma.mapped() && !vma.has(Flag.DROPPABLE) && !memory.mapsDiskFile(vma);
             return isSupported && (mayReplaceWp || !vma.has(Flag.UFFD_WP)) && (vma.fileBacked() || !needsFile);
         });
     }
 
     private static Memory register(Memory memory, Call call) {
-        String mode = call.word(Arg.MODE);
-        return memory.update(call.range(), page -> {
+        String mode = call.valueText(Arg.MODE);
+        return memory.withEachPageChanged(call.range(), page -> {
             // Without the wp mode, the page may or may not lose its write protection.
             Page after =
-                    mode.contains("wp") ? page : page.or(page.unregistered().values());
+                    mode.contains("wp") ? page : page.withAlternatives(page.unregistered().values());
             return after.with(Flag.UFFD_MISSING, mode.contains("missing"))
                     .with(Flag.UFFD_WP, mode.contains("wp"))
                     .with(Flag.UFFD_MINOR, mode.contains("minor"));
@@ -95,23 +95,23 @@ final class Userfaultfd {
         Range pageRange = call.range().page(i);
         requireEmpty(memory, pageRange, i);
         // Replace the page's content, and then write-protect it if the call has wp=yes.
-        return Writes.written(memory, pageRange, memory.page(pageRange).now(), old -> content)
-                .update(pageRange, page -> page.map(value -> value.protect(call.has(Arg.WP))));
+        return Writes.afterWrite(memory, pageRange, memory.page(pageRange).valuesAfterPossibleReclaim(), old -> content)
+                .withEachPageChanged(pageRange, page -> page.map(value -> value.withWriteProtection(call.has(Arg.WP))));
     }
 
     private static boolean movable(Memory memory, Call call) {
-        return !memory.hugetlb()
+        return !memory.usesHugetlb()
                 && !call.range().overlaps(call.destination())
-                && memory.all(call.range(), vma -> vma.anonymous() && !vma.has(Flag.DROPPABLE))
-                && memory.all(call.destination(), vma -> vma.anonymous() && vma.registered());
+                && memory.allVmasMatch(call.range(), vma -> vma.anonymous() && !vma.has(Flag.DROPPABLE))
+                && memory.allVmasMatch(call.destination(), vma -> vma.anonymous() && vma.hasUserfaultfd());
     }
 
     private static Memory move(Memory memory, Call call, int i) throws Violation {
         Range from = call.range().page(i);
         Range to = call.destination().page(i);
         requireEmpty(memory, to, i);
-        Set<Value> moved = Sets.map(memory.page(from).values(), value -> value.protect(/* on= */ false));
-        return memory.update(to, page -> new Page(page.vma(), moved)).update(from, page -> Page.fresh(page.vma()));
+        Set<PageValue> moved = Sets.map(memory.page(from).values(), value -> value.withWriteProtection(/* on= */ false));
+        return memory.withEachPageChanged(to, page -> new Page(page.vma(), moved)).withEachPageChanged(from, page -> Page.fresh(page.vma()));
     }
 
     /**
@@ -120,7 +120,7 @@ final class Userfaultfd {
      */
     private static void requireEmpty(Memory memory, Range pageRange, int i) throws Violation {
         Page page = memory.page(pageRange);
-        boolean seesFile = !page.vma().shared() && Sets.any(page.values(), Value::showsFile);
+        boolean seesFile = !page.vma().shared() && Sets.any(page.values(), PageValue::showsFile);
         if (!seesFile && !Faults.mayBeMissing(memory, page)) {
             // The call should have stopped after i pages, and has done at least one more.
             throw new Violation(

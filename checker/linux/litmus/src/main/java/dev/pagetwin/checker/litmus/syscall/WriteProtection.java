@@ -2,7 +2,7 @@ package dev.pagetwin.checker.litmus.syscall;
 
 import dev.pagetwin.checker.litmus.syscall.page.Page;
 import dev.pagetwin.checker.litmus.syscall.page.Sets;
-import dev.pagetwin.checker.litmus.syscall.page.Value;
+import dev.pagetwin.checker.litmus.syscall.page.PageValue;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.List;
@@ -19,13 +19,13 @@ import java.util.stream.LongStream;
  * know whether a page of zeros or of the file has a PTE, so several rules allow both.
  */
 final class WriteProtection {
-    private static final BiPredicate<Memory, Call> REGISTERED = Rule.every(vma -> vma.has(Flag.UFFD_WP));
+    private static final BiPredicate<Memory, Call> REGISTERED = Rule.everyVma(vma -> vma.has(Flag.UFFD_WP));
 
     /** {@code UFFDIO_WRITEPROTECT} ({@code mwriteprotect_range}). By default it skips empty anonymous PTEs. */
-    static final Rule PROTECT = Rule.changing(
+    static final Rule PROTECT = Rule.succeedingWithEffect(
             REGISTERED,
             (memory, call) ->
-                    memory.update(call.range(), page -> protect(page, call.has(Arg.WP), skipsEmpty(memory, page))));
+                    memory.withEachPageChanged(call.range(), page -> protect(page, call.has(Arg.WP), skipsEmpty(memory, page))));
 
     /**
      * {@code PM_SCAN_WP_MATCHING}, which protects the written pages again and returns their number. Kernel releases
@@ -35,36 +35,36 @@ final class WriteProtection {
                     REGISTERED,
                     Rule.ALWAYS,
                     WriteProtection::judgeScan,
-                    Rule.eachPage(page -> protect(page, /* on= */ true, /* skipsEmpty= */ true)))
-            .requiring((memory, call) -> async(memory));
+                    Rule.changingEachPage(page -> protect(page, /* on= */ true, /* skipsEmpty= */ true)))
+            .withPrecondition((memory, call) -> isAsync(memory));
 
     /**
      * Counts the pages with pagemap's uffd-wp bit. The count can reveal whether pages of zeros had PTEs when they were
      * protected, and so whether the protection took effect.
      */
-    static final Rule COUNT = Rule.observing(REGISTERED, WriteProtection::judgeCount).limitedTo(Rule::noInjection);
+    static final Rule COUNT = Rule.checkingObservation(REGISTERED, WriteProtection::judgeCount).definedOnlyIf(Rule::hasNoInjectedFailure);
 
     private WriteProtection() {}
 
     /** Whether the program uses asynchronous write protection. */
-    static boolean async(Memory memory) {
+    static boolean isAsync(Memory memory) {
         return memory.setup().is(Arg.TRACKING, "async");
     }
 
     /** The values that a page can have had, given that a write to it has succeeded. They are no longer protected. */
-    static Set<Value> writable(Memory memory, Page page) {
-        return async(memory)
-                ? Sets.map(page.now(), value -> value.protect(false))
-                : Sets.filter(page.now(), value -> !value.writeProtected());
+    static Set<PageValue> valuesAllowingWrite(Memory memory, Page page) {
+        return isAsync(memory)
+                ? Sets.map(page.valuesAfterPossibleReclaim(), value -> value.withWriteProtection(false))
+                : Sets.filter(page.valuesAfterPossibleReclaim(), value -> !value.writeProtected());
     }
 
     /** In asynchronous mode a write fault ends the protection, even if no write follows. */
     static Memory afterWriteFaults(Memory memory, Call call) {
-        if (!async(memory) || !memory.alive(call.mm()) || !call.type().takes(Arg.VA)) {
+        if (!isAsync(memory) || !memory.isAlive(call.mm()) || !call.type().takes(Arg.VA)) {
             return memory;
         }
-        return memory.update(
-                call.range(), page -> mayFaultForWrite(call, page.vma()) ? page.or(writable(memory, page)) : page);
+        return memory.withEachPageChanged(
+                call.range(), page -> mayFaultForWrite(call, page.vma()) ? page.withAlternatives(valuesAllowingWrite(memory, page)) : page);
     }
 
     private static boolean mayFaultForWrite(Call call, Vma vma) {
@@ -88,9 +88,9 @@ final class WriteProtection {
      * Sets or clears the protection. If empty PTEs are skipped and the page may have one, it may also stay unprotected.
      */
     private static Page protect(Page page, boolean on, boolean skipsEmpty) {
-        Page changed = page.or(page.now()).map(value -> value.protect(on));
-        boolean mayBeEmpty = Sets.any(page.now(), value -> !value.writeProtected() && value.hasNoPrivateData());
-        return skipsEmpty && mayBeEmpty ? changed.or(Set.of(Value.fresh(page.vma()))) : changed;
+        Page changed = page.withAlternatives(page.valuesAfterPossibleReclaim()).map(value -> value.withWriteProtection(on));
+        boolean mayBeEmpty = Sets.any(page.valuesAfterPossibleReclaim(), value -> !value.writeProtected() && value.hasNoPrivateData());
+        return skipsEmpty && mayBeEmpty ? changed.withAlternatives(Set.of(PageValue.fresh(page.vma()))) : changed;
     }
 
     /**
@@ -115,8 +115,8 @@ final class WriteProtection {
                             + (min < max ? " to " + max : ""));
         }
         boolean allProtected = found == max;
-        return memory.update(call.range(), page -> {
-            Set<Value> remaining = Sets.filter(page.now(), value -> value.writeProtected() == allProtected);
+        return memory.withEachPageChanged(call.range(), page -> {
+            Set<PageValue> remaining = Sets.filter(page.valuesAfterPossibleReclaim(), value -> value.writeProtected() == allProtected);
             return remaining.isEmpty() ? page : new Page(page.vma(), remaining);
         });
     }
@@ -127,7 +127,7 @@ final class WriteProtection {
      */
     private static Memory judgeScan(Memory memory, Call call, Observation seen) throws Violation {
         long written = IntStream.range(0, call.len())
-                .mapToObj(i -> memory.page(call.range().page(i)).now())
+                .mapToObj(i -> memory.page(call.range().page(i)).valuesAfterPossibleReclaim())
                 .filter(WriteProtection::wasCertainlyWritten)
                 .count();
         long leastResult = seen.mayFail() ? 0 : written;
@@ -137,14 +137,14 @@ final class WriteProtection {
         return memory;
     }
 
-    private static boolean wasCertainlyWritten(Set<Value> values) {
+    private static boolean wasCertainlyWritten(Set<PageValue> values) {
         return !Sets.any(values, value -> value.writeProtected() || value.hasNoPrivateData());
     }
 
     private static long pagesThatMayBe(boolean writeProtected, Memory memory, Range range) {
         return IntStream.range(0, range.len())
                 .filter(i ->
-                        Sets.any(memory.page(range.page(i)).now(), value -> value.writeProtected() == writeProtected))
+                        Sets.any(memory.page(range.page(i)).valuesAfterPossibleReclaim(), value -> value.writeProtected() == writeProtected))
                 .count();
     }
 }

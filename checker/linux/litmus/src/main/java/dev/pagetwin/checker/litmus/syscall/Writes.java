@@ -5,7 +5,7 @@ import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import dev.pagetwin.checker.litmus.syscall.page.Page;
 import dev.pagetwin.checker.litmus.syscall.page.Sets;
-import dev.pagetwin.checker.litmus.syscall.page.Value;
+import dev.pagetwin.checker.litmus.syscall.page.PageValue;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.Set;
@@ -18,57 +18,57 @@ import java.util.function.UnaryOperator;
  */
 final class Writes {
     /** Store instructions, or {@code process_vm_writev}. */
-    static final Rule STORE = Rule.observing(Rule.ALWAYS, Writes::write);
+    static final Rule STORE = Rule.checkingObservation(Rule.ALWAYS, Writes::judgeWrite);
 
     /** A write through {@code /proc/self/mem}. Whether that overrides the protection depends on the config. */
-    static final Rule MEM_WRITE = STORE.limitedTo(Rule.every(vma -> vma.permits(Flag.WRITE)));
+    static final Rule MEM_WRITE = STORE.definedOnlyIf(Rule.everyVma(vma -> vma.permits(Flag.WRITE)));
 
     /** An {@code O_DIRECT} read from disk. The device writes all data of the page, and no tag. */
-    static final Rule DIRECT_READ = STORE.limitedTo(Rule::noInjection).limitedTo(Rule::notHugetlb);
+    static final Rule DIRECT_READ = STORE.definedOnlyIf(Rule::hasNoInjectedFailure).definedOnlyIf(Rule::isNotHugetlb);
 
     /** Tag store instructions. Programs make none in a VMA without {@code PROT_MTE}. */
-    static final Rule STG = STORE.limitedTo(Rule.every(vma -> !vma.mapped() || vma.has(Flag.MTE)));
+    static final Rule STG = STORE.definedOnlyIf(Rule.everyVma(vma -> !vma.mapped() || vma.has(Flag.MTE)));
 
     /** {@code PTRACE_POKEMTETAGS} ({@code __access_remote_tags}). */
-    static final Rule PTRACE_POKE = Rule.observing(Writes::pokeable, Writes::write);
+    static final Rule PTRACE_POKE = Rule.checkingObservation(Writes::canPokeTags, Writes::judgeWrite);
 
     private Writes() {}
 
     /** Whether ptrace may write the tags of a page. It may also force a write to a read-only private page. */
-    static boolean pokeable(Memory memory, Call call) {
+    static boolean canPokeTags(Memory memory, Call call) {
         Vma vma = memory.vma(call.mm(), call.va());
-        boolean canForceWrite = !vma.shared() && !memory.hugetlb();
+        boolean canForceWrite = !vma.shared() && !memory.usesHugetlb();
         return Reads.showsTags(vma) && (vma.has(Flag.WRITE) || canForceWrite);
     }
 
-    private static Memory write(Memory before, Call call, Observation seen) throws Violation {
+    private static Memory judgeWrite(Memory before, Call call, Observation seen) throws Violation {
         Memory memory = before;
         for (int i = 0; i < call.len(); i++) {
             Range pageRange = call.range().page(i);
-            if (Faults.succeeded(memory, call, i, Flag.WRITE, seen)) {
-                Set<Value> writable = WriteProtection.writable(memory, memory.page(pageRange));
+            if (Faults.judgeAccessTookPlace(memory, call, i, Flag.WRITE, seen)) {
+                Set<PageValue> writable = WriteProtection.valuesAllowingWrite(memory, memory.page(pageRange));
                 if (writable.isEmpty()) {
                     throw Violation.fault(call, i, Fault.NONE, Fault.SIGBUS);
                 }
-                memory = written(memory, pageRange, writable, change(call, i));
+                memory = afterWrite(memory, pageRange, writable, contentChange(call, i));
             }
         }
         return memory;
     }
 
     /** The state after a write to a page that had one of the given values. */
-    static Memory written(Memory memory, Range pageRange, Set<Value> values, UnaryOperator<Content> change) {
+    static Memory afterWrite(Memory memory, Range pageRange, Set<PageValue> values, UnaryOperator<Content> change) {
         Vma vma = memory.page(pageRange).vma();
         if (vma.shared()) {
-            return memory.set(pageRange, i -> new Page(vma, values)).writeFile(vma.offset(), /* len= */ 1, change);
+            return memory.withPages(pageRange, i -> new Page(vma, values)).writeFile(vma.offset(), /* len= */ 1, change);
         }
-        Set<Content> contents = Sets.flatMap(values, value -> memory.contents(vma, value));
-        return memory.set(
-                pageRange, i -> new Page(vma, Sets.map(contents, content -> Value.written(change.apply(content)))));
+        Set<Content> contents = Sets.flatMap(values, value -> memory.possibleContents(vma, value));
+        return memory.withPages(
+                pageRange, i -> new Page(vma, Sets.map(contents, content -> PageValue.written(change.apply(content)))));
     }
 
     /** What a call stores into its i-th page. */
-    static UnaryOperator<Content> change(Call call, int i) {
+    static UnaryOperator<Content> contentChange(Call call, int i) {
         // Direct I/O writes the whole page: the data in one granule, and zeros in the others.
         if (call.type() == CallType.DIRECT_READ || call.is(Arg.IO, "direct")) {
             return content -> content.with(
@@ -78,7 +78,7 @@ final class Writes {
                     granule -> granule == call.get(Arg.GRANULE) ? call.get(Arg.DATA) : 0);
         }
         Field field = call.type().takes(Arg.TAG) ? Field.TAG : Field.DATA;
-        IntUnaryOperator value = granule -> call.written(i, granule);
+        IntUnaryOperator value = granule -> call.valueWritten(i, granule);
         return content -> content.with(field, call.get(Arg.GRANULE), call.get(Arg.GRANULES), value);
     }
 }

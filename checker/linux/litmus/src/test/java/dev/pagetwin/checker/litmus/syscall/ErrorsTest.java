@@ -20,6 +20,6 @@ class ErrorsTest {
             """)
     void anErrorIsDefinedOnlyWhereItIsCertain(String text, boolean defined) {
         Program program = Program.parse(text);
-        assertThat(program.defined().equals(program)).isEqualTo(defined);
+        assertThat(program.withoutUndefinedCalls().equals(program)).isEqualTo(defined);
     }
 }

@@ -103,14 +103,14 @@ record Refinement(Machine machine, SyscallOracle oracle, List<Call> pending) {
     private static SyscallOracle judge(SyscallOracle oracle, Call call, Content read) throws Violation {
         // The machine's pins and ptrace reads are more general: several pins at once, and any protection.
         return switch (call.type()) {
-            case DMA -> accept(unprotected(oracle, call.as(CallType.PIN), read), read, call, call.as(CallType.UNPIN));
+            case DMA -> accept(unprotected(oracle, call.withType(CallType.PIN), read), read, call, call.withType(CallType.UNPIN));
             case PTRACE_PEEK -> unprotected(oracle, call, read);
             default -> accept(oracle, read, call);
         };
     }
 
     private static SyscallOracle unprotected(SyscallOracle oracle, Call call, Content read) throws Violation {
-        Call open = call.as(CallType.MPROTECT);
+        Call open = call.withType(CallType.MPROTECT);
         Vma vma = oracle.memory().vma(call.mm(), call.va());
         String prot;
         if (vma.has(Flag.WRITE)) {
@@ -137,7 +137,7 @@ record Refinement(Machine machine, SyscallOracle oracle, List<Call> pending) {
     /** Checks what each page would read, and that both levels have the same processes and, between calls, VMAs. */
     void check() throws Violation {
         for (MmId mm : machine.bounds().mmIds()) {
-            if (machine.alive(mm) != oracle.memory().alive(mm.index())) {
+            if (machine.alive(mm) != oracle.memory().isAlive(mm.index())) {
                 throw new AssertionError("process " + mm + " exists on one level only");
             }
         }

@@ -228,7 +228,7 @@ class SyscallOracleTest {
 
     static Stream<Object[]> rules() {
         Stream<String> invisible = Stream.of(CallType.values())
-                .filter(CallType::invisible)
+                .filter(CallType::isInvisibleToProcess)
                 .map(type -> type.text() + ": returns -22; read | data 5 tag 3 | data 5 | LOST_TAGS");
         return Stream.concat(RULES.lines(), invisible).map(row -> row.split(" \\| "));
     }
@@ -278,8 +278,8 @@ class SyscallOracleTest {
             hugetlb=4; direct.write | hugetlb=4; direct.read
             """)
     void theSetupLimitsWhatIsDefined(String defined, String undefined) {
-        assertThat(program("setup " + defined).defined()).isEqualTo(program("setup " + defined));
-        assertThat(program("setup " + undefined).defined()).isNotEqualTo(program("setup " + undefined));
+        assertThat(program("setup " + defined).withoutUndefinedCalls()).isEqualTo(program("setup " + defined));
+        assertThat(program("setup " + undefined).withoutUndefinedCalls()).isNotEqualTo(program("setup " + undefined));
     }
 
     @Test
@@ -324,13 +324,13 @@ class SyscallOracleTest {
             mmap prot=ro; mmap va=1 prot=rx; mremap len=2 to=2 | mmap prot=ro; mmap va=1 prot=rx
             """)
     void undefinedCallsAreDroppedAndUndefinedRacesRunInSequence(String calls, String kept) {
-        assertThat(program(START + calls).defined()).isEqualTo(program(START + kept));
+        assertThat(program(START + calls).withoutUndefinedCalls()).isEqualTo(program(START + kept));
     }
 
     @ParameterizedTest
     @MethodSource("onlyUnchecked")
     void onlyAnUncheckedProgramMakesUndefinedCalls(String calls) throws Violation {
-        assertThat(program(START + calls).defined()).isNotEqualTo(program(START + calls));
+        assertThat(program(START + calls).withoutUndefinedCalls()).isNotEqualTo(program(START + calls));
         judge(UNCHECKED + calls + ": returns -22");
     }
 
@@ -348,13 +348,13 @@ class SyscallOracleTest {
             tune race=1; tune | tune; tune
             """)
     void anUncheckedProgramKeepsToWhatTheExecutorCanRun(String calls, String kept) {
-        assertThat(program(UNCHECKED + calls).defined()).isEqualTo(program(UNCHECKED + kept));
+        assertThat(program(UNCHECKED + calls).withoutUndefinedCalls()).isEqualTo(program(UNCHECKED + kept));
     }
 
     @ParameterizedTest
     @CsvSource({"handler=fill", "pool=tight"})
     void someSettingsNeedAnUncheckedProgram(String setting) throws Violation {
-        assertThat(program("setup " + setting + "; mmap").defined().calls()).isEmpty();
+        assertThat(program("setup " + setting + "; mmap").withoutUndefinedCalls().calls()).isEmpty();
         judge("setup unchecked=yes " + setting + "; mmap");
     }
 
@@ -373,7 +373,7 @@ class SyscallOracleTest {
 
     private static void judge(String text) throws Violation {
         Program program = program(text);
-        assertThat(program.defined()).isEqualTo(program);
+        assertThat(program.withoutUndefinedCalls()).isEqualTo(program);
         var lines = List.of(text.split(";")).listIterator(1);
         SyscallOracle oracle = SyscallOracle.initial(program.setup());
         for (Step step : program.steps()) {

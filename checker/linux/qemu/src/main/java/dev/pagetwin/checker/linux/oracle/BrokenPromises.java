@@ -71,7 +71,7 @@ public final class BrokenPromises {
         Call failingCall = outcome.program().calls().get(outcome.judgedCalls());
         for (Call call : simplerCalls(failingCall)) {
             Program program = new Program(outcome.program().setup(), List.of(call));
-            boolean isDefinedBySpecification = program.defined().equals(program);
+            boolean isDefinedBySpecification = program.withoutUndefinedCalls().equals(program);
             if (!isDefinedBySpecification) {
                 continue;
             }

@@ -149,7 +149,7 @@ final class CallJudge {
             }
             // A call that accesses memory reports what it has seen in each of its pages, unless SIGKILL is sent during
             // the call. If pages are missing, the executor has not been able to make the access.
-            boolean reportsEachPage = call.type().access() && !call.has(Arg.KILL);
+            boolean reportsEachPage = call.type().isMemoryAccess() && !call.has(Arg.KILL);
             if (reportsEachPage && completion.seen().pages().size() != call.len()) {
                 return abandoned("the executor could not prepare " + call.type().text());
             }

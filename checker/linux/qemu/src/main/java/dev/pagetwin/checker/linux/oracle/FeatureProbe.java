@@ -150,7 +150,7 @@ public final class FeatureProbe {
                 continue;
             }
             // Our program in the guest reports a missing /proc/PID/fail-nth as an ENOENT from the call itself.
-            if (call.has(Arg.FAIL_NTH) && completion.seen().result() == Errno.result("ENOENT")) {
+            if (call.has(Arg.FAIL_NTH) && completion.seen().result() == Errno.resultOfName("ENOENT")) {
                 return Reason.unavailable("no /proc/PID/fail-nth, which needs CONFIG_FAULT_INJECTION");
             }
             Reason refusal = whyRefused(call.type(), completion.seen());

@@ -110,7 +110,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         int basePages = memory.pages() << hugetlbOrder();
         int end = Math.min(descriptors.length, basePages);
         // Only the rule for hugetlb applies to a program whose VMAs are not known.
-        Failure failure = memory.unchecked() ? null : checkPtes(end, call, onChecked);
+        Failure failure = memory.isUnchecked() ? null : checkPtes(end, call, onChecked);
         if (failure == null && hugetlbOrder() > 0) {
             int hugePages = end >> hugetlbOrder();
             return checkHugetlb(hugePages, call, onChecked);
@@ -226,7 +226,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
      * read from inside a KVM guest, which always gets real tags.
      */
     private boolean seesTags(Call read, int page) {
-        return read.type().byGuest() || memory.vma(mm, read.va() + page).has(Vma.Flag.MTE);
+        return read.type().isByKvmGuest() || memory.vma(mm, read.va() + page).has(Vma.Flag.MTE);
     }
 
     /**

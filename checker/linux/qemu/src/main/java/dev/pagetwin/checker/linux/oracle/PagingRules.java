@@ -80,7 +80,7 @@ public final class PagingRules {
         List<Call> calls = Stream.concat(Stream.of(program.setup()), program.calls().stream())
                 .toList();
         boolean mayLackSwap =
-                calls.stream().anyMatch(call -> call.has(Arg.SWAP) && SMALL_SWAP_DEVICES.contains(call.word(Arg.SWAP)));
+                calls.stream().anyMatch(call -> call.has(Arg.SWAP) && SMALL_SWAP_DEVICES.contains(call.valueText(Arg.SWAP)));
         boolean mayPin = calls.stream().anyMatch(call -> PINNING_CALLS.contains(call.type()));
         return !mayLackSwap && !mayPin && !program.uses(Arg.FILE) && !hasLockedVma(memory);
     }
@@ -93,7 +93,7 @@ public final class PagingRules {
     /** The VMA at each page of each live process. */
     private static Stream<Vma> vmas(Memory memory) {
         return IntStream.range(0, Memory.PROCESSES)
-                .filter(memory::alive)
+                .filter(memory::isAlive)
                 .boxed()
                 .flatMap(mm -> IntStream.range(0, memory.pages()).mapToObj(va -> memory.vma(mm, va)));
     }
@@ -109,7 +109,7 @@ public final class PagingRules {
         if (!program.setup().is(Arg.SETTLED, "checked") || call.type() != CallType.OBSERVE || call.has(Arg.VIEW)) {
             return null;
         }
-        Program soFar = program.first(number);
+        Program soFar = program.firstCalls(number);
         if (!canJudge(soFar)) {
             return null;
         }

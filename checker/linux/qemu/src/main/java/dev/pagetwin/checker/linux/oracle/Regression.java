@@ -72,7 +72,7 @@ public final class Regression {
         boolean unexpectedError = seen.result() < 0 && !call.has(Arg.ERROR);
         // In an "unchecked" program, the specification does not judge what an access reads.
         boolean uncheckedAccess =
-                program.setup().has(Arg.UNCHECKED) && call.type().access();
+                program.setup().has(Arg.UNCHECKED) && call.type().isMemoryAccess();
         boolean shortRead = Compatibility.readsPagemap(call) && seen.result() < call.len();
         // If a call passes an address with a tag, only the base tells whether the kernel should refuse it.
         return unexpectedError || shortRead || uncheckedAccess || call.tagsAddress();

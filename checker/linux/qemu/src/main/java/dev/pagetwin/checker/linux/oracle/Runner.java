@@ -190,13 +190,13 @@ public final class Runner implements AutoCloseable {
      */
     public Outcome resume(Program program, boolean unchecked) {
         Trace trace = vm().runTo(program, program.calls().size(), /* profile= */ false);
-        return traceJudge.judge(unchecked ? program.unchecked() : program, trace);
+        return traceJudge.judge(unchecked ? program.asUnchecked() : program, trace);
     }
 
     /** Resumes a paused program, and records the timing of each call in the trace. Only crashes count. */
     public Outcome resumeWithTiming(Program program) {
         Trace trace = vm().runTo(program, program.calls().size(), /* profile= */ true);
-        return traceJudge.judge(program.unchecked(), trace);
+        return traceJudge.judge(program.asUnchecked(), trace);
     }
 
     /** Returns the instructions that run in the boot, in the programs and in the deferred work after them. */

@@ -173,7 +173,7 @@ public final class KernelCexPage {
         Memory before = Memory.initial(program.setup());
         int number = 1;
         for (Step step : program.steps()) {
-            Memory after = step.predict(before);
+            Memory after = step.predictVmas(before);
             if (after == null) {
                 throw new IllegalArgumentException("undefined call: " + step.first());
             }

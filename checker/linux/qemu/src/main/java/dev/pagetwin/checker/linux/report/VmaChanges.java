@@ -16,7 +16,7 @@ final class VmaChanges {
     static List<String> between(Memory before, Memory after) {
         List<String> changed = new ArrayList<>();
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
-            if (before.alive(mm) && !after.alive(mm)) {
+            if (before.isAlive(mm) && !after.isAlive(mm)) {
                 changed.add(Arg.MM.text(mm) + " has ended");
             } else if (!vmas(after, mm).equals(vmas(before, mm))) {
                 changed.add("VMAs of " + Arg.MM.text(mm) + ": " + String.join("; ", vmas(after, mm)));
@@ -30,7 +30,7 @@ final class VmaChanges {
      * attributes for each page, so runs of equal pages are merged here.
      */
     private static List<String> vmas(Memory memory, int mm) {
-        if (!memory.alive(mm)) {
+        if (!memory.isAlive(mm)) {
             return List.of();
         }
         List<String> vmas = new ArrayList<>();
@@ -38,7 +38,7 @@ final class VmaChanges {
         for (int end = 1; end <= memory.pages(); end++) {
             Vma vma = memory.vma(mm, first);
             // The page at "end" continues the VMA if it has the same attributes, and the next offset in the file.
-            Vma continued = new Vma(vma.backing(), vma.advanced(end - first).offset(), vma.flags());
+            Vma continued = new Vma(vma.backing(), vma.pagesFurtherOn(end - first).offset(), vma.flags());
             if (end == memory.pages() || !memory.vma(mm, end).equals(continued)) {
                 if (vma.mapped()) {
                     int last = end - 1;

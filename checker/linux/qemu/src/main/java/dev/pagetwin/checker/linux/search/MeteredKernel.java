@@ -135,7 +135,7 @@ public final class MeteredKernel {
         // First run: read the system's counters as they are before the call. This is a run of its own, so that reading
         // them cannot affect the call.
         if (outcome.isPaused()) {
-            Program withCounterReads = prefix.then(counterReads(whole, callNumber));
+            Program withCounterReads = prefix.followedBy(counterReads(whole, callNumber));
             boolean readsCounters = !withCounterReads.equals(prefix);
             if (readsCounters) {
                 outcome = resume(prefix, withCounterReads);
@@ -173,7 +173,7 @@ public final class MeteredKernel {
      * @return null if the prefix or the call does not run to its end
      */
     public @Nullable Profile profile(Program prefix, Call call, Consumer<Outcome> judge) {
-        Program program = prefix.then(List.of(call.with(Arg.RACE, 0).with(Arg.DELAY, 0)));
+        Program program = prefix.followedBy(List.of(call.with(Arg.RACE, 0).with(Arg.DELAY, 0)));
         Profile cached = profiles.get(program);
         if (cached != null) {
             return cached;

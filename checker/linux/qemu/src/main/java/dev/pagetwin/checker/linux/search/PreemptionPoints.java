@@ -66,7 +66,7 @@ public record PreemptionPoints(
         // The footprint is the list of recorded accesses. If the call is a load or store that does not enter the
         // kernel, there is nothing to record, so nothing is missing.
         boolean complete = recorded.footprint().complete()
-                || (call.type().access() && real.points().isEmpty());
+                || (call.type().isMemoryAccess() && real.points().isEmpty());
         boolean accessesSuffice = complete && !setup.has(Arg.CPUS);
         List<Integer> unlocks = accessesSuffice
                 ? List.of()

@@ -223,7 +223,7 @@ final class BaseInquiry {
     /** Whether the kernel has all features that a program needs, and the specification defines all its calls. */
     private boolean canRunUnchanged(Program program) {
         boolean hasAllFeatures = disputed.kernel().missingFeatureFor(program) == null;
-        return hasAllFeatures && program.equals(program.defined());
+        return hasAllFeatures && program.equals(program.withoutUndefinedCalls());
     }
 
     /** Variants of the program's setup, each with one setting for swap or reclaim changed. */

@@ -96,7 +96,7 @@ final class CallDropper {
             List<Step> steps = new ArrayList<>(current.program().steps());
             if (type != CallType.MMAP && steps.size() > MANY_STEPS) {
                 List<Step> stepsBeforeLast = steps.subList(0, steps.size() - 1);
-                stepsBeforeLast.removeIf(step -> !step.race() && step.first().type() == type);
+                stepsBeforeLast.removeIf(step -> !step.isRace() && step.first().type() == type);
                 current.trySteps(steps);
             }
         }

@@ -82,7 +82,7 @@ final class CallSimplifier {
     /** Replaces each kind of reclaim by an {@code MADV_PAGEOUT} of all pages, whose effect is predictable. */
     private void replaceReclaimByPageout() {
         int allPages = current.program().setup().get(Arg.PAGES);
-        tryOnSetupAndAllCalls(call -> isReclaim(call) ? call.as(CallType.PAGEOUT).with(Arg.LEN, allPages) : call);
+        tryOnSetupAndAllCalls(call -> isReclaim(call) ? call.withType(CallType.PAGEOUT).with(Arg.LEN, allPages) : call);
     }
 
     /**
@@ -153,7 +153,7 @@ final class CallSimplifier {
         Call upperHalf = lowerHalf.with(Arg.VA, call.va() + half);
         // The value of RACE is the number of following calls that run in a second thread.
         Call withOneRacingCall = call.with(Arg.RACE, Math.min(1, call.get(Arg.RACE)));
-        Call ofSimplerType = call.as(CallTable.row(call.type()).simpler());
+        Call ofSimplerType = call.withType(CallTable.row(call.type()).simpler());
         calls.addAll(List.of(lowerHalf, upperHalf, withOneRacingCall, ofSimplerType));
         return calls;
     }
@@ -192,7 +192,7 @@ final class CallSimplifier {
         for (Arg setting : settings) {
             setup = setup.with(setting, setting.min());
         }
-        return setup.equals(original.setup()) ? original : new Program(setup, original.calls()).defined();
+        return setup.equals(original.setup()) ? original : new Program(setup, original.calls()).withoutUndefinedCalls();
     }
 
     /**

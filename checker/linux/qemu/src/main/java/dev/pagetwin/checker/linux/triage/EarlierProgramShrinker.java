@@ -50,7 +50,7 @@ final class EarlierProgramShrinker {
      */
     private boolean tryAloneWithSwapoff(Program earlier) {
         // The swapoff takes over the setup's arguments, and so names the same device.
-        Call swapoff = earlier.setup().as(CallType.SWAPOFF);
+        Call swapoff = earlier.setup().withType(CallType.SWAPOFF);
         List<Call> calls = new ArrayList<>(earlier.calls());
         calls.add(swapoff);
         return current.tryPrograms(List.of(), new Program(earlier.setup(), calls));
@@ -67,7 +67,7 @@ final class EarlierProgramShrinker {
 
     private boolean tryReplacing(int index, Program replacement) {
         List<Program> edited = new ArrayList<>(current.earlierPrograms());
-        edited.set(index, replacement.defined());
+        edited.set(index, replacement.withoutUndefinedCalls());
         return current.tryPrograms(edited, current.program());
     }
 }

@@ -78,7 +78,7 @@ final class SameBugCheck {
     private static Program without(Program program, Step step) {
         List<Step> steps = new ArrayList<>(program.steps());
         steps.remove(step);
-        return Program.of(program.setup(), steps).defined();
+        return Program.of(program.setup(), steps).withoutUndefinedCalls();
     }
 
     /** Whether the base has a failure with the disputed title, at any call of a program. */

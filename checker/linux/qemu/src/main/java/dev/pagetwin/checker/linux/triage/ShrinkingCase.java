@@ -143,7 +143,7 @@ final class ShrinkingCase {
     /** Like {@link #tryPrograms}, but also when the budget is spent. */
     boolean tryProgramsIgnoringBudget(List<Program> editedEarlier, Program edited) {
         // An edit may leave calls whose behaviour is undefined, such as a load from a page that is no longer mapped.
-        Finding candidate = new Finding(editedEarlier, edited.defined(), failure);
+        Finding candidate = new Finding(editedEarlier, edited.withoutUndefinedCalls(), failure);
         boolean isUnchanged = editedEarlier.equals(earlier) && candidate.program().equals(program);
         if (isUnchanged || !canRun(candidate)) {
             return false;

@@ -314,7 +314,7 @@ class CallEffectsTest {
 
     private static List<PageState> pagesIn(String version, State state) {
         AddressSpace space = AddressSpace.of(features(version), state);
-        Program program = space.program(space.observation(false)).then(space.readBack());
+        Program program = space.program(space.observation(false)).followedBy(space.readBack());
         return PageState.of(
                 program, pass(version, program), space.program().calls().size() + 1);
     }

@@ -33,7 +33,7 @@ class PageTablesTest {
         Program program = Program.parse(text);
         Memory memory = Memory.initial(program.setup());
         for (Step step : program.steps()) {
-            memory = step.predict(memory);
+            memory = step.predictVmas(memory);
         }
         return new PageTables(Arrays.copyOf(descriptors, 256), memory, 0, pageSize);
     }

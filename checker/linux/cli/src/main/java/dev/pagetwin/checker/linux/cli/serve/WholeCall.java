@@ -111,7 +111,7 @@ record WholeCall(Call call) implements Moves.Move {
 
     private CallInProgress begin(Machine start) {
         checkArguments(start);
-        return CallInProgress.on(start.bounds(), call, USUAL_CHOICES);
+        return CallInProgress.forBounds(start.bounds(), call, USUAL_CHOICES);
     }
 
     /**

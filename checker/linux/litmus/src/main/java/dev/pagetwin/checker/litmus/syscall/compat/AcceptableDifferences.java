@@ -125,7 +125,7 @@ final class AcceptableDifferences {
         SyscallOracle oracle = SyscallOracle.initial(checkedSetup);
         for (int i = 0; i < program.calls().size(); i++) {
             Step step = new Step(program.calls().get(i));
-            boolean isDefined = step.predict(oracle.memory()) != null;
+            boolean isDefined = step.predictVmas(oracle.memory()) != null;
             if (!isDefined) {
                 return SpecificationAnswer.CANNOT_JUDGE;
             }

@@ -91,7 +91,7 @@ public final class Compatibility {
             if (differsOnlyInPageCount(call, difference)) {
                 continue;
             }
-            Program upToCall = program.first(i + 1);
+            Program upToCall = program.firstCalls(i + 1);
             if (AcceptableDifferences.isAcceptable(upToCall, base.get(i), patched, difference)
                     || MemoryFailure.isReportedLoss(upToCall, call, difference)) {
                 return null;

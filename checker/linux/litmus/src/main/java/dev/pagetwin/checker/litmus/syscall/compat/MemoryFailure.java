@@ -66,7 +66,7 @@ final class MemoryFailure {
                 Fault onBase = basePages.get(page).fault();
                 if (reportsLoss(onBase)
                         && isCorrupt(patchedPages.get(page), call)
-                        && isPoisoned(program.first(i), call.range().page(page))) {
+                        && isPoisoned(program.firstCalls(i), call.range().page(page))) {
                     Mismatch fault = new Mismatch(
                             Kind.WRONG_FAULT, page, /* granule= */ 0, Fault.NONE.ordinal(), List.of((long) onBase.ordinal()));
                     String message = "page " + (call.va() + page) + ": read a poisoned frame, and got "

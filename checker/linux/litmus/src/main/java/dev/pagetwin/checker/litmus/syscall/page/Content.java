@@ -65,7 +65,7 @@ public final class Content {
     }
 
     /** The first granule of a range in which the two differ, or -1. */
-    public int mismatch(Content other, Field field, int first, int count) {
+    public int firstDifferingGranule(Content other, Field field, int first, int count) {
         int from = field.ordinal() * GRANULES + first;
         int at = Arrays.mismatch(bytes, from, from + count, other.bytes, from, from + count);
         return at < 0 ? -1 : first + at;

@@ -9,18 +9,18 @@ import java.util.function.UnaryOperator;
  * @param vma the attributes of the VMA at this page
  * @param values every value that the page may have, since the kernel often has a choice
  */
-public record Page(Vma vma, Set<Value> values) {
+public record Page(Vma vma, Set<PageValue> values) {
     public static final Page HOLE = fresh(Vma.HOLE);
 
     /** A page that was just mapped. */
     public static Page fresh(Vma vma) {
-        return new Page(vma, Set.of(Value.fresh(vma)));
+        return new Page(vma, Set.of(PageValue.fresh(vma)));
     }
 
     /** The values at this moment: reclaim may have discarded the page since the last call. */
-    public Set<Value> now() {
-        boolean discardable = vma.has(Vma.Flag.DROPPABLE) || Sets.any(values, Value::lazyFree);
-        return discardable ? Sets.union(values, Set.of(Value.fresh(vma))) : values;
+    public Set<PageValue> valuesAfterPossibleReclaim() {
+        boolean discardable = vma.has(Vma.Flag.DROPPABLE) || Sets.any(values, PageValue::lazyFree);
+        return discardable ? Sets.union(values, Set.of(PageValue.fresh(vma))) : values;
     }
 
     public Page with(Vma.Flag flag, boolean on) {
@@ -28,20 +28,20 @@ public record Page(Vma vma, Set<Value> values) {
     }
 
     /** This page with each possible value changed. */
-    public Page map(UnaryOperator<Value> change) {
+    public Page map(UnaryOperator<PageValue> change) {
         return new Page(vma, Sets.map(values, change));
     }
 
     /** This page with further possible values. */
-    public Page or(Set<Value> others) {
+    public Page withAlternatives(Set<PageValue> others) {
         return new Page(vma, Sets.union(values, others));
     }
 
     /** The page after {@code zap_pte_range}. In shmem and hugetlb, a PTE marker may keep the write protection. */
     public Page zapped() {
         Page fresh = fresh(vma.with(Vma.Flag.PINNED, false));
-        boolean mayLeaveMarker = (vma.fileBacked() || vma.has(Vma.Flag.HUGETLB)) && Sets.any(values, Value::writeProtected);
-        return mayLeaveMarker ? fresh.or(Set.of(Value.fresh(vma).protect(true))) : fresh;
+        boolean mayLeaveMarker = (vma.fileBacked() || vma.has(Vma.Flag.HUGETLB)) && Sets.any(values, PageValue::writeProtected);
+        return mayLeaveMarker ? fresh.withAlternatives(Set.of(PageValue.fresh(vma).withWriteProtection(true))) : fresh;
     }
 
     /** The page without its userfaultfd registration, as in a child after fork, or after mremap. */
@@ -49,8 +49,8 @@ public record Page(Vma vma, Set<Value> values) {
         Page cleared = with(Vma.Flag.UFFD_MISSING, false)
                 .with(Vma.Flag.UFFD_WP, false)
                 .with(Vma.Flag.UFFD_MINOR, false)
-                .map(value -> value.protect(false));
+                .map(value -> value.withWriteProtection(false));
         // The write protection is certain to be cleared only in a VMA with UFFD_WP. Elsewhere it may also stay.
-        return vma.has(Vma.Flag.UFFD_WP) ? cleared : cleared.or(values);
+        return vma.has(Vma.Flag.UFFD_WP) ? cleared : cleared.withAlternatives(values);
     }
 }

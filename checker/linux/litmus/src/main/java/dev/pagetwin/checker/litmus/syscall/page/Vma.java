@@ -64,7 +64,7 @@ public record Vma(Backing backing, int offset, int flags) {
     }
 
     /** Whether the VMA is registered with userfaultfd. */
-    public boolean registered() {
+    public boolean hasUserfaultfd() {
         return has(Flag.UFFD_MISSING) || has(Flag.UFFD_WP) || has(Flag.UFFD_MINOR);
     }
 
@@ -77,7 +77,7 @@ public record Vma(Backing backing, int offset, int flags) {
      * The attributes of the page that lies {@code pages} further on in the same VMA, without the two flags that belong
      * to a PTE.
      */
-    public Vma advanced(int pages) {
+    public Vma pagesFurtherOn(int pages) {
         return new Vma(backing, fileBacked() ? offset + pages : 0, flags)
                 .with(Flag.GUARD, false)
                 .with(Flag.PINNED, false);
@@ -85,6 +85,6 @@ public record Vma(Backing backing, int offset, int flags) {
 
     /** These attributes without {@code GUARD} and {@code PINNED}, which belong to a PTE and not to its VMA. */
     public Vma withoutPteFlags() {
-        return advanced(0);
+        return pagesFurtherOn(0);
     }
 }

@@ -105,8 +105,8 @@ class CompatibilityTest {
     private static Observation observation(CallType type, String text) {
         boolean number = text.matches("\\d+");
         int value = number ? Integer.parseInt(text) : 0;
-        if (!type.access()) {
-            return new Observation(number ? value : -1 - Errno.common().indexOf(text), List.of());
+        if (!type.isMemoryAccess()) {
+            return new Observation(number ? value : -1 - Errno.commonNames().indexOf(text), List.of());
         }
         Content content =
                 Content.ZERO.with(type == CallType.LDG ? Content.Field.TAG : Content.Field.DATA, 0, 1, unused -> value);

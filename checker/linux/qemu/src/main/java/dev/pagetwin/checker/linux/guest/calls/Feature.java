@@ -75,7 +75,7 @@ public record Feature(String text, String probe, String counter, Predicate<Use> 
             of(
                     "KVM guests on hugetlb",
                     "setup hugetlb=CONT; mmap; guest.store",
-                    use -> use.call().type().byGuest() && use.setup().has(Arg.HUGETLB)),
+                    use -> use.call().type().isByKvmGuest() && use.setup().has(Arg.HUGETLB)),
             of("files on disk", "setup file=disk; mmap map=shared", whenSet(Arg.FILE)),
             of(
                     "a minimum folio order (ext4 with 64 KB blocks)",

@@ -31,7 +31,7 @@ final class PromiseNames {
         if (call.is(Arg.SHOW, "async-faults")) {
             return "async";
         }
-        return switch (call.word(Arg.ACROSS)) {
+        return switch (call.valueText(Arg.ACROSS)) {
             case "exec" -> "exec";
             case "fork", "clone" -> "inheritance";
             case "ptrace" -> "ptrace-control";
@@ -40,7 +40,7 @@ final class PromiseNames {
     }
 
     private static String ofState(Call call) {
-        return switch (call.word(Arg.SHOW)) {
+        return switch (call.valueText(Arg.SHOW)) {
             case "hwcap" -> "hwcap";
             case "regset" -> "ptrace-control";
             case "tco" -> "tco";
@@ -70,7 +70,7 @@ final class PromiseNames {
     }
 
     private static String ofRefusal(Call call) {
-        return switch (call.word(Arg.OF)) {
+        return switch (call.valueText(Arg.OF)) {
             case "set-arguments", "get-arguments", "unknown-bit", "disabled-abi" -> "prctl-errors";
             case "preference" -> "preferred-mode";
             case "store-only" -> "store-only";

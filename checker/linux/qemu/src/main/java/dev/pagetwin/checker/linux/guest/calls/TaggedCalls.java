@@ -32,13 +32,13 @@ public final class TaggedCalls {
             if (!type.passesAddress()) {
                 continue;
             }
-            Program start = CallTable.precondition(type).orElse(USUAL_START).unchecked();
+            Program start = CallTable.precondition(type).orElse(USUAL_START).asUnchecked();
             // The second page is the destination of a move.
             Program twoPages = new Program(start.setup().with(Arg.PAGES, 2), start.calls());
             for (Call call : variants(type)) {
-                programs.add(twoPages.then(List.of(call.with(Arg.VA_TAG, TAG))));
+                programs.add(twoPages.followedBy(List.of(call.with(Arg.VA_TAG, TAG))));
                 if (type.takes(Arg.TO)) {
-                    programs.add(twoPages.then(List.of(call.with(Arg.TO_TAG, TAG))));
+                    programs.add(twoPages.followedBy(List.of(call.with(Arg.TO_TAG, TAG))));
                 }
             }
         }

@@ -67,7 +67,7 @@ public final class KernelAnswer {
             }
         }
         if (call.is(Arg.VIEW, "process") || call.is(Arg.VIEW, "file")) {
-            Behaviour.of(program.first(number), trace, number, Map.of())
+            Behaviour.of(program.firstCalls(number), trace, number, Map.of())
                     .values()
                     .forEach((observable, value) -> addObservable(facts, observable, value));
         }

@@ -53,7 +53,7 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
             return List.of();
         }
         List<PageState> states = PageState.of(program, trace, number);
-        Program soFar = program.first(number);
+        Program soFar = program.firstCalls(number);
         Map<Integer, ObservedPage> pages = new LinkedHashMap<>();
         for (int i = 0; i < states.size(); i++) {
             PageState state = states.get(i);
@@ -122,7 +122,7 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         boolean maybeSwappedOut = program.uses(Arg.LIMIT) || program.uses(Arg.RAM);
         for (Call call : program.calls()) {
             CallType type = call.type();
-            maybeSwappedOut |= type.invisible() && type != CallType.OBSERVE;
+            maybeSwappedOut |= type.isInvisibleToProcess() && type != CallType.OBSERVE;
             if (maybeSwappedOut && !NEVER_SWAP_IN.contains(type)) {
                 return true;
             }

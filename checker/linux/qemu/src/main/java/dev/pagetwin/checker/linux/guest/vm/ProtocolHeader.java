@@ -141,7 +141,7 @@ final class ProtocolHeader {
                         // The index of the first type of call that does not change what a program can read.
                         "FIRST_INVISIBLE_CALL = "
                                 + Stream.of(CallType.values())
-                                        .takeWhile(type -> !type.invisible())
+                                        .takeWhile(type -> !type.isInvisibleToProcess())
                                         .count())));
     }
 

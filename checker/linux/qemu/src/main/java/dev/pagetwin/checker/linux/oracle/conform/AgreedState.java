@@ -56,7 +56,7 @@ record AgreedState(
         // The VMA at each page of each living process.
         List<Vma> vmas = new ArrayList<>();
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
-            boolean isAlive = memory.alive(mm);
+            boolean isAlive = memory.isAlive(mm);
             for (int va = 0; isAlive && va < memory.pages(); va++) {
                 vmas.add(memory.vma(mm, va));
             }

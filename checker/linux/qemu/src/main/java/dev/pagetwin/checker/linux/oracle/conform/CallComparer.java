@@ -57,7 +57,7 @@ final class CallComparer {
      */
     @Nullable
     AgreedState compare(WorkloadModel model, AgreedState before, Call call) {
-        Memory memory = new Step(call).predict(before.memory());
+        Memory memory = new Step(call).predictVmas(before.memory());
         if (memory == null) {
             // The behaviour of the call is undefined in this state.
             return null;
@@ -69,7 +69,7 @@ final class CallComparer {
             return null;
         }
         KernelWorkload workload = model.workload();
-        Program program = new Program(workload.start().setup(), before.calls()).then(List.of(call));
+        Program program = new Program(workload.start().setup(), before.calls()).followedBy(List.of(call));
         List<AbstractPage> linuxPages = runOnLinux(workload, program, before.ignoredFlags());
         if (linuxPages == null) {
             return null;

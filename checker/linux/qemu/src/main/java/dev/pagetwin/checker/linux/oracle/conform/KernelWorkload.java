@@ -60,7 +60,7 @@ public record KernelWorkload(
     }
 
     private List<Call> allCalls() {
-        return start.then(calls).calls();
+        return start.followedBy(calls).calls();
     }
 
     /** The number of processes in the model: the parent, and at least one child. */
@@ -142,7 +142,7 @@ public record KernelWorkload(
         int slots = (processes() + 2) * Math.max(2, mapped);
         int frames = 2 * slots;
         int granules = 1;
-        boolean mapsFile = start.then(calls).uses(Arg.MAP);
+        boolean mapsFile = start.followedBy(calls).uses(Arg.MAP);
         return new Bounds(processes(), pages(), frames, slots, granules, MTE_TAGS, CallPlans.DATA_VALUES, profile)
                 .withOffsets(mapsFile ? Math.min(pages(), CallPlans.MAX_FILE_PAGES) : 0)
                 .withOrder(order)

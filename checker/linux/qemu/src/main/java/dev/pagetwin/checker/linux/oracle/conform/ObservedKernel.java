@@ -86,8 +86,8 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
                 return pages;
             }
             // Let the kernel finish its work, and try again.
-            program = program.then(observations)
-                    .then(List.of(AWAIT_IO.with(Arg.MM, observations.get(0).mm())));
+            program = program.followedBy(observations)
+                    .followedBy(List.of(AWAIT_IO.with(Arg.MM, observations.get(0).mm())));
         }
         throw new Unsupported("the plugin could not read the kernel's state after " + calls);
     }
@@ -100,7 +100,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
      */
     private @Nullable List<AbstractPage> readPages(
             KernelWorkload workload, Program program, List<Call> observations, List<Call> calls) {
-        Program observing = program.then(observations);
+        Program observing = program.followedBy(observations);
         Trace trace = requirePassed(runner.resume(observing, /* unchecked= */ false), calls);
         Map<String, AbstractPage> pages = new HashMap<>();
         for (int call = program.calls().size() + 1; call <= observing.calls().size(); call++) {
@@ -196,14 +196,14 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     private static Memory memoryAfter(Memory start, List<Call> calls) {
         Memory memory = start;
         for (Call call : calls) {
-            memory = Objects.requireNonNullElse(new Step(call).predict(memory), memory);
+            memory = Objects.requireNonNullElse(new Step(call).predictVmas(memory), memory);
         }
         return memory;
     }
 
     private static List<Integer> liveProcesses(Memory memory) {
         return IntStream.range(0, Memory.PROCESSES)
-                .filter(memory::alive)
+                .filter(memory::isAlive)
                 .boxed()
                 .toList();
     }

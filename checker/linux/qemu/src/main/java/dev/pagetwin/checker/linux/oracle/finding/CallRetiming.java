@@ -140,7 +140,7 @@ final class CallRetiming {
     private Trace runUndisturbed() {
         Program undisturbed = finding.program()
                 .with(index, original -> original.with(Arg.RACE, 0).with(Arg.KILL, 0));
-        return runner.run(finding.earlier(), undisturbed.defined(), /* profile= */ true)
+        return runner.run(finding.earlier(), undisturbed.withoutUndefinedCalls(), /* profile= */ true)
                 .trace();
     }
 

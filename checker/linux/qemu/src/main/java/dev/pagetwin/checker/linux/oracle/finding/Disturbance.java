@@ -52,7 +52,7 @@ public record Disturbance(int micros, int pages) {
 
     /** The program with a sleep as its first call, and with longer waits. */
     public Program delay(Program program) {
-        Program sleeping = new Program(program.setup(), List.of(Call.of(CallType.SLEEP))).then(program.calls());
+        Program sleeping = new Program(program.setup(), List.of(Call.of(CallType.SLEEP))).followedBy(program.calls());
         return sleeping.map(call -> call.with(Arg.WAIT, Math.min(Arg.WAIT.max(), call.get(Arg.WAIT) + micros)));
     }
 }

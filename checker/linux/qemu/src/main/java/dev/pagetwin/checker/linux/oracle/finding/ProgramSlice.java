@@ -49,6 +49,6 @@ public final class ProgramSlice {
                 kept.addAll(0, steps.get(i).calls());
             }
         }
-        return new Program(program.setup(), kept).defined();
+        return new Program(program.setup(), kept).withoutUndefinedCalls();
     }
 }

@@ -72,7 +72,7 @@ public final class Timing {
                         .with(Arg.DELAY, 0)
                         .with(Arg.RESUME, 0)
                         .with(Arg.FAIL_NTH, 0))
-                .defined();
+                .withoutUndefinedCalls();
     }
 
     /** Whether a call has one of the three arguments that depend on the build. */

@@ -35,7 +35,7 @@ public record RaceSourceLines(Runner runner, @Nullable Stacks stacks) {
         }
         // The accesses are recorded while the call runs alone. The racing thread must exist in that run too, since
         // creating it changes which pages are free. Race.FIRST_RACE has the calls that create it.
-        Program threaded = new Program(program.setup(), Race.FIRST_RACE).then(program.calls());
+        Program threaded = new Program(program.setup(), Race.FIRST_RACE).followedBy(program.calls());
         PreemptionPoints points = PreemptionPoints.of(runner, threaded, index + Race.FIRST_RACE.size());
         int delay = program.calls().get(index).get(Arg.DELAY);
         if (points == null) {

@@ -93,7 +93,7 @@ final class Measurement {
     }
 
     private List<ObservedPage> pagesAfter(int calls, Call observe) {
-        Program reading = program.first(calls).then(List.of(observe));
+        Program reading = program.firstCalls(calls).followedBy(List.of(observe));
         return ObservedPage.of(reading, run(reading), calls + 1);
     }
 
@@ -119,9 +119,9 @@ final class Measurement {
         int caller = program.calls().get(call - 1).mm();
         for (int i = 0; i < Memory.PROCESSES; i++) {
             Call observe = Call.of(CallType.OBSERVE).with(Arg.VIEW, view).with(Arg.MM, (caller + i) % Memory.PROCESSES);
-            Program reading = program.first(call).then(List.of(observe));
+            Program reading = program.firstCalls(call).followedBy(List.of(observe));
             // defined() drops the calls that the specification does not define, such as calls by a dead process.
-            if (reading.equals(reading.defined())) {
+            if (reading.equals(reading.withoutUndefinedCalls())) {
                 return observe;
             }
         }
@@ -131,7 +131,7 @@ final class Measurement {
     /** Returns the counters that {@code observe} reads after the first {@code calls} calls of the program. */
     private Map<String, Long> readAfter(int calls, Call observe) {
         return readings.computeIfAbsent(
-                program.first(calls).then(List.of(observe)),
+                program.firstCalls(calls).followedBy(List.of(observe)),
                 reading -> ObservedCounters.parse(run(reading).text(calls + 1)));
     }
 }

@@ -27,13 +27,13 @@ record ProbeRuns(Worker worker, Program program, int callsAtSnapshot, int observ
      * user's calls, so only a crash is reported as a failure.
      */
     Outcome run(Runner runner, List<Call> probes) {
-        Program probing = program.first(observeNumber - 1).then(probes);
+        Program probing = program.firstCalls(observeNumber - 1).followedBy(probes);
         // If the test's own run started from a snapshot, this run must too, since a snapshot can change how a race
         // ends.
         boolean startedFromSnapshot = callsAtSnapshot != 0 && observeNumber > callsAtSnapshot;
         // Run the calls up to the snapshot, or restore the snapshot if it exists already.
         boolean isAtSnapshot = startedFromSnapshot
-                && runner.pauseAfter(/* earlier= */ null, program.first(callsAtSnapshot))
+                && runner.pauseAfter(/* earlier= */ null, program.firstCalls(callsAtSnapshot))
                         .isPaused();
         if (!isAtSnapshot) {
             runner.reset(program.setup());

@@ -86,7 +86,7 @@ final class RaceVariants {
         // A program with a race begins with the calls that create the second thread.
         int addedCalls = written.uses(Arg.RACE) ? Race.FIRST_RACE.size() : 0;
         Program program = Variant.runnableFormOrNull(
-                new Program(written.setup().with(Arg.CPUS, cpus), Race.FIRST_RACE.subList(0, addedCalls)).then(calls));
+                new Program(written.setup().with(Arg.CPUS, cpus), Race.FIRST_RACE.subList(0, addedCalls)).followedBy(calls));
         // For each call as written, its number in the new program, counted from 1.
         List<Integer> callNumbers = IntStream.range(0, written.calls().size())
                 .mapToObj(i -> addedCalls + writtenIndexes.indexOf(i) + 1)

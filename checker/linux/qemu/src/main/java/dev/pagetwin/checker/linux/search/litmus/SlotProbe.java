@@ -147,9 +147,9 @@ record SlotProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fac
         // An "invisible" call leaves all data and VMAs as they are. That includes the calls that reclaim pages.
         return runs.program().uses(Arg.LIMIT)
                 || runs.program().uses(Arg.RAM)
-                || runs.program().first(runs.observeNumber()).calls().stream()
+                || runs.program().firstCalls(runs.observeNumber()).calls().stream()
                         .dropWhile(call -> !SettingEffects.usesFile(call))
-                        .anyMatch(call -> call.type().invisible() && call.type() != CallType.OBSERVE);
+                        .anyMatch(call -> call.type().isInvisibleToProcess() && call.type() != CallType.OBSERVE);
     }
 
     private Map<String, String> factsOf(ObservedPage page) {

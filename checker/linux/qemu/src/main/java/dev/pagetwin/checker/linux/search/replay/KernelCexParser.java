@@ -121,7 +121,7 @@ final class KernelCexParser {
         // A step is one call, or several calls that race.
         for (Step step : program.steps()) {
             // The specification computes the next state, or null if it does not define the calls.
-            memory = step.predict(memory);
+            memory = step.predictVmas(memory);
             if (memory == null) {
                 // Move the cursor back, so that the message names the line of this call.
                 linesRead = lineNumber + 1;

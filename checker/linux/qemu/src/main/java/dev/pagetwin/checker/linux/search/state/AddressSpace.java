@@ -74,7 +74,7 @@ public final class AddressSpace {
 
     /** The calls so far, followed by {@code furtherCalls}. */
     public Program program(List<Call> furtherCalls) {
-        return program().then(furtherCalls);
+        return program().followedBy(furtherCalls);
     }
 
     /** Returns the address space after a move, or null if the move cannot be made. */
@@ -92,7 +92,7 @@ public final class AddressSpace {
     public @Nullable AddressSpace then(List<Call> furtherCalls) {
         Memory after = predictIfSupported(new Program(memory.setup(), furtherCalls));
         if (after == null) {
-            if (memory.unchecked()) {
+            if (memory.isUnchecked()) {
                 return null;
             }
             Call uncheckedSetup = memory.setup().with(Arg.UNCHECKED, true);
@@ -108,7 +108,7 @@ public final class AddressSpace {
         boolean kernelSupportsCalls = kernel.missingFeatureFor(added) == null;
         Memory after = kernelSupportsCalls ? memory : null;
         for (Step step : added.steps()) {
-            after = after == null ? null : step.predict(after);
+            after = after == null ? null : step.predictVmas(after);
         }
         return after;
     }
@@ -179,7 +179,7 @@ public final class AddressSpace {
 
     /** Returns the program on which two kernels are compared: it reports pages and counters, and then reads back. */
     public Program comparisonProgram() {
-        return program(observation(/* withCounters= */ true)).then(readBack());
+        return program(observation(/* withCounters= */ true)).followedBy(readBack());
     }
 
     /** Returns the calls that report the states of the pages, and if asked also the VMAs and the system's counters. */

@@ -78,7 +78,7 @@ record FolioWindows(Mapping mapping, Memory memory, List<Call> calls) {
     /** Returns the numbers of the live processes, in ascending order. */
     List<Integer> processes() {
         return IntStream.range(0, Memory.PROCESSES)
-                .filter(memory::alive)
+                .filter(memory::isAlive)
                 .boxed()
                 .toList();
     }

@@ -58,7 +58,7 @@ record HelperCalls(AddressSpace space, Capabilities kernel) {
     /** The calls that reclaim some pages and wait for their I/O. Empty for hugetlb pages, which cannot be reclaimed. */
     List<Call> eviction(List<Range> ranges) {
         List<Call> evicting = new ArrayList<>();
-        if (space.memory().hugetlb()) {
+        if (space.memory().usesHugetlb()) {
             return evicting;
         }
         ranges.forEach(range -> evicting.add(AddressSpace.on(Call.of(CallType.PAGEOUT), range)));

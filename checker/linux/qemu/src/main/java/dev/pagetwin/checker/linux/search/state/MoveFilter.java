@@ -94,7 +94,7 @@ record MoveFilter(
         CallRow row = CallTable.row(type);
         // A call without an address acts on the file if it takes an offset. It acts on the whole system if it is
         // "invisible", that is, if it changes no data and no VMA.
-        boolean actsOnFileOrSystem = !type.takes(Arg.VA) && (type.invisible() || type.takes(Arg.OFF));
+        boolean actsOnFileOrSystem = !type.takes(Arg.VA) && (type.isInvisibleToProcess() || type.takes(Arg.OFF));
         boolean hasWeightOrIsAlwaysAllowed = type == CallType.SLEEP
                 || type == CallType.READ
                 || row.weight().forConditions(conditions) > 0;

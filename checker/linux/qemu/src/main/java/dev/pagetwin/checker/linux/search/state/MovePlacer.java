@@ -34,7 +34,7 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
     Call place(Move move, Range folio) {
         boolean hasOwnAddresses = move.part() == Part.GIVEN;
         Call call = move.type() == CallType.MMAP && !hasOwnAddresses ? applyToFirstMmap(move.call()) : move.call();
-        if (hasOwnAddresses || !memory.alive(call.mm())) {
+        if (hasOwnAddresses || !memory.isAlive(call.mm())) {
             return call;
         }
 
@@ -56,7 +56,7 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
                 .with(Arg.NODE, migrations % 2 == 0)
                 .with(Arg.CHILD, freeProcessNumber())
                 .with(Arg.SWAP, swapDevice);
-        return memory.unchecked() ? placed : Errors.expecting(memory, placed);
+        return memory.isUnchecked() ? placed : Errors.withDocumentedError(memory, placed);
     }
 
     /** Returns the file offset, in pages, for a move on {@code range}, which begins in {@code vma}. */
@@ -111,7 +111,7 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
             // The pages after the first window, moved down if they would exceed the program's addresses.
             case NEXT -> new Range(folio.mm(), Math.min(size, memory.pages() - size), size);
         };
-        if (move.type().access() && size > FolioWindows.MAX_ACCESSED_PAGES) {
+        if (move.type().isMemoryAccess() && size > FolioWindows.MAX_ACCESSED_PAGES) {
             return new Range(range.mm(), range.va(), Math.min(range.len(), SHORTENED_ACCESS_PAGES));
         }
         return range;
@@ -137,7 +137,7 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
      */
     private int freeProcessNumber() {
         int mm = 0;
-        while (mm < Memory.PROCESSES - 1 && memory.alive(mm)) {
+        while (mm < Memory.PROCESSES - 1 && memory.isAlive(mm)) {
             mm++;
         }
         return mm;

@@ -44,7 +44,7 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
         observation.add(after.observe("file"));
         // The path ends by draining the LRU batches, since reclaim and migration do not see a page in a batch.
         Program path = new Program(onCpus(from.program().setup(), cpus), FIRST_RACE)
-                .then(from.program(List.of(from.helperCalls().drainLruBatches())).calls());
+                .followedBy(from.program(List.of(from.helperCalls().drainLruBatches())).calls());
         return new Race(
                 path, racing, observation, after.readBack(), after.program().uses(Arg.UNCHECKED));
     }
@@ -95,11 +95,11 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
     /** The path, the race and its observation. */
     public Program programWithoutReadBack() {
         return new Program(path.setup().with(Arg.UNCHECKED, unchecked), path.calls())
-                .then(calls)
-                .then(observation);
+                .followedBy(calls)
+                .followedBy(observation);
     }
 
     public Program program() {
-        return programWithoutReadBack().then(readBack);
+        return programWithoutReadBack().followedBy(readBack);
     }
 }

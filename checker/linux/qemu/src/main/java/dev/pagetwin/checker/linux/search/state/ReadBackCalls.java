@@ -55,9 +55,9 @@ final class ReadBackCalls {
         }
         calls.addAll(evictAndRead(survivorWindows));
         calls.addAll(mapAndReadSharedFile(survivor));
-        if (memory.hugetlb() || space.hasCalled(CallType.MLOCK)) {
+        if (memory.usesHugetlb() || space.hasCalled(CallType.MLOCK)) {
             // A last call checks the kernel's accounting of huge or locked pages.
-            CallType accountingCheck = memory.hugetlb() || memory.unchecked() ? CallType.MUNMAP_ALL : CallType.VMLCK;
+            CallType accountingCheck = memory.usesHugetlb() || memory.isUnchecked() ? CallType.MUNMAP_ALL : CallType.VMLCK;
             calls.add(space.helperCalls().byFirstProcess(accountingCheck));
         }
         return calls;
@@ -71,7 +71,7 @@ final class ReadBackCalls {
         CallType last = space.lastCall().type();
         Call mmap = firstMmap.with(Arg.MM, mm);
         boolean unmaps = CallTable.row(last).has(CallRow.Flag.DESTRUCTIVE) || last == CallType.EXIT;
-        boolean isEvictableFile = mmap.is(Arg.MAP, "shared") && !memory.hugetlb();
+        boolean isEvictableFile = mmap.is(Arg.MAP, "shared") && !memory.usesHugetlb();
         if (!unmaps || !isEvictableFile || !memory.defines(mmap)) {
             return List.of();
         }

@@ -89,7 +89,7 @@ final class StartStateBuilder {
             case CALL -> place(step.move(), pages, space);
             case WRITE -> write(pages, space);
             case EVICT -> space.helperCalls().eviction(List.of(pages));
-            case ENABLE_ORDER -> List.of(mapping.setup().as(CallType.THP));
+            case ENABLE_ORDER -> List.of(mapping.setup().withType(CallType.THP));
         };
     }
 
@@ -109,7 +109,7 @@ final class StartStateBuilder {
      * few.
      */
     private static List<Call> place(Move move, Range pages, AddressSpace space) {
-        if (move.type().access() && move.part() == Part.WHOLE) {
+        if (move.type().isMemoryAccess() && move.part() == Part.WHOLE) {
             return FolioWindows.accessedPages(pages).stream()
                     .map(range -> AddressSpace.on(move.call(), range))
                     .toList();

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.search.state.Dimension.Condition;
 import dev.pagetwin.checker.linux.search.state.Dimension.Guarded;
 import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.Limits;
+import dev.pagetwin.checker.litmus.syscall.ExecutorLimits;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -60,7 +60,7 @@ final class ValueConflicts {
         for (Value value : Dimension.VALUES) {
             List<Conflict> ruledOutBy = violationsOfNeeds(value);
             Mapping mapping = mappings.get(value.id());
-            Program buildingValue = new Program(mapping.setup(), List.of(mapping.mmap())).then(callsOf(value));
+            Program buildingValue = new Program(mapping.setup(), List.of(mapping.mmap())).followedBy(callsOf(value));
             Feature missing = kernel.missingFeatureFor(buildingValue);
             if (missing == null) {
                 for (Value other : incompatibleValues(kernel, value, mappings)) {
@@ -153,7 +153,7 @@ final class ValueConflicts {
             return true;
         }
         Mapping combined = Mapping.of(kernel, List.of(value, other));
-        return Limits.consistent(combined.setup())
+        return ExecutorLimits.isConsistentSetup(combined.setup())
                 && kernel.fitsDisk(combined.setup())
                 && kernel.missingFeatureFor(combined.setup(), combined.mmap()) == null;
     }

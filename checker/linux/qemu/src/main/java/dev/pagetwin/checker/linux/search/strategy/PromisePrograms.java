@@ -87,7 +87,7 @@ final class PromisePrograms implements Source {
             }
             // No other source makes the calls that the kernel must refuse, so their error paths get a leak check here.
             boolean hasCallToRefuse =
-                    program.calls().stream().anyMatch(call -> call.type().refusal());
+                    program.calls().stream().anyMatch(call -> call.type().testsRefusal());
             if (hasCallToRefuse && worker.kernels().patch().isRunBy(outcome.trace().code())) {
                 LeakCheck.runAndCheck(worker, List.of(program));
             }

@@ -137,7 +137,7 @@ final class RacePlanner {
         List<Move> possibleMoves =
                 AvailableMoves.of(corpus.kernels().features(), state).all();
         for (Move move : dice.shuffled(possibleMoves)) {
-            boolean isSystemCallOnWholeFolio = move.part() == Part.WHOLE && !move.type().access();
+            boolean isSystemCallOnWholeFolio = move.part() == Part.WHOLE && !move.type().isMemoryAccess();
             boolean overlaps = move.part() == samePart || isSystemCallOnWholeFolio;
             if (!overlaps || !mayRace(move)) {
                 continue;

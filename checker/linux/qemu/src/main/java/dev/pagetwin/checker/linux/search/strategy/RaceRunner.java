@@ -40,10 +40,10 @@ record RaceRunner(Worker worker, State state, Dice dice) {
         if (call.type() == CallType.RECLAIM) {
             return call.with(Arg.WAIT, RECLAIM_MICROSECONDS);
         }
-        if (!call.type().access()) {
+        if (!call.type().isMemoryAccess()) {
             return call;
         }
-        return call.as(call.type() == CallType.READ ? CallType.LOAD : call.type())
+        return call.withType(call.type() == CallType.READ ? CallType.LOAD : call.type())
                 .with(Arg.LEN, 1)
                 .with(Arg.GRANULES, 1)
                 .with(Arg.GRANULE, thread);

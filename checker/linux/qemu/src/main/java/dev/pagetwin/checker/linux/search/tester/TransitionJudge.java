@@ -90,7 +90,7 @@ final class TransitionJudge {
         Outcome ours = call.outcome;
         // The program of a transition without a call has included the read-back already.
         if (unjudged.hasCall() && ours.isPaused()) {
-            ours = worker.tested().resume(stateProgram, program.then(call.after.readBack()));
+            ours = worker.tested().resume(stateProgram, program.followedBy(call.after.readBack()));
         }
         // Some outcomes, such as an early end, are a bug only if the base does better.
         boolean needsVerdictOfBase = Regression.needsRunOnBase(ours, unjudged.hasNoCall() ? 1 : callNumber);

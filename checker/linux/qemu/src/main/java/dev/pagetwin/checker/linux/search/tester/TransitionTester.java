@@ -127,7 +127,7 @@ public final class TransitionTester {
 
         // If there is no call to test, the test consists of building the state and reading it back.
         boolean hasNoCall = move.equals(Move.NO_CALL);
-        Program program = hasNoCall ? after.programWithPageReport().then(after.readBack()) : after.program();
+        Program program = hasNoCall ? after.programWithPageReport().followedBy(after.readBack()) : after.program();
         Outcome outcome = worker.tested().run(stateProgram, program);
         if (hasMissedInjectedFailure(call, outcome)) {
             return null;

@@ -76,7 +76,7 @@ final class Script {
      */
     void add(Call call) throws Untranslatable {
         // The specification computes the next state, or null if it does not define the call.
-        Memory after = new Step(List.of(call)).predict(memory);
+        Memory after = new Step(List.of(call)).predictVmas(memory);
         if (after == null) {
             throw new Untranslatable("it needs a call that the specification does not define: " + call);
         }
@@ -148,7 +148,7 @@ final class Script {
 
     private List<Integer> liveProcesses() {
         return IntStream.range(0, Memory.PROCESSES)
-                .filter(memory::alive)
+                .filter(memory::isAlive)
                 .boxed()
                 .toList();
     }

@@ -112,7 +112,7 @@ public final class StepReplay {
         return new Program(
                         program.setup().with(Arg.SWAP, "tiny").with(Arg.PAGES, pages + FILLER_PAGES),
                         Stream.concat(filler, program.calls().stream()).toList())
-                .defined();
+                .withoutUndefinedCalls();
     }
 
     private static Result skip(String reason) {

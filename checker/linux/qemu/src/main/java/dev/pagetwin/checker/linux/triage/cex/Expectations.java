@@ -39,7 +39,7 @@ final class Expectations {
         for (int callNumber = 1; callNumber <= program.calls().size(); callNumber++) {
             Call call = program.calls().get(callNumber - 1);
             Memory memory = oracle.memory();
-            int accessedPages = call.type().access() ? call.len() : 0;
+            int accessedPages = call.type().isMemoryAccess() ? call.len() : 0;
             List<Observation.Fault> faults = IntStream.range(0, accessedPages)
                     .mapToObj(page -> predictFault(memory, call, page))
                     .toList();
@@ -123,7 +123,7 @@ final class Expectations {
         if (field == Content.Field.TAG && !memory.vma(call.mm(), va).has(Vma.Flag.MTE)) {
             return Set.of(Content.ZERO);
         }
-        return memory.contents(call.mm(), va);
+        return memory.possibleContents(call.mm(), va);
     }
 
     /** Splits a range of indices into the longest runs with equal values. */

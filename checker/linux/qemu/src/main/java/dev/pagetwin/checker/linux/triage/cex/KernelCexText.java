@@ -93,7 +93,7 @@ public final class KernelCexText {
         lines.addAll(wrap("      ", program.setup().toString()));
         int number = 1;
         for (Step step : program.steps()) {
-            if (step.race()) {
+            if (step.isRace()) {
                 lines.addAll(raceLines(step, number, failure, UNKNOWN_LOCATIONS));
             } else {
                 lines.addAll(callLines(step.first(), number, failure, WIDTH));
@@ -196,7 +196,7 @@ public final class KernelCexText {
         int index = 0;
         for (Step step : finding.program().steps()) {
             // A sleep is not preempted in the middle of any work, so its race has nothing to show.
-            boolean isRaceToShow = step.race() && step.first().type() != CallType.SLEEP;
+            boolean isRaceToShow = step.isRace() && step.first().type() != CallType.SLEEP;
             if (isRaceToShow) {
                 lines.addAll(raceLines(step, index + 1, finding.failure(), locations.apply(index)));
             }

@@ -128,7 +128,7 @@ record ReproducerTables(
         // The kernel must reject a call that has Arg.ERROR, and a call whose type is a "refusal". In a program with
         // Arg.UNCHECKED, the specification does not define the results, so any call may fail.
         return program.calls().stream()
-                .filter(call -> !call.has(Arg.ERROR) && !call.type().refusal())
+                .filter(call -> !call.has(Arg.ERROR) && !call.type().testsRefusal())
                 .map(Call::type)
                 .filter(type -> !type.mayReturnError() && !program.uses(Arg.UNCHECKED))
                 .distinct()
@@ -153,6 +153,6 @@ record ReproducerTables(
 
     /** The names of the common errnos as C strings, separated by commas. */
     private static String errnoNames() {
-        return Errno.common().stream().map(error -> '"' + error + '"').collect(Collectors.joining(", "));
+        return Errno.commonNames().stream().map(error -> '"' + error + '"').collect(Collectors.joining(", "));
     }
 }

@@ -142,7 +142,7 @@ final class Reruns {
 
     private MeteredKernel.Observed run(Runner runner, Disturbance disturbance) {
         Program delayed = new Program(program.setup(), prelude)
-                .then(disturbance.delay(program).calls());
+                .followedBy(disturbance.delay(program).calls());
         // The program up to, but without, the transition's call.
         Program beforeCall = ProgramSlice.through(delayed, callNumber() - 1);
         return new MeteredKernel(runner, unused -> {}).observe(disturbance.earlier(program.setup()), beforeCall, delayed);

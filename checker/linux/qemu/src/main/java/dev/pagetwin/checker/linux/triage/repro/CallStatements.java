@@ -68,7 +68,7 @@ final class CallStatements {
      * error, as in the recorded run.
      */
     void addWithInjectedFailure(Call call) throws NoShortReproducer {
-        boolean isSyscallWithEffect = !isInstruction(call) && !call.type().invisible();
+        boolean isSyscallWithEffect = !isInstruction(call) && !call.type().isInvisibleToProcess();
         // In a program with unchecked=yes any call may fail, and later calls depend only on the success of a fork.
         boolean mayAnyCallFail = cex.finding().program().setup().has(Arg.UNCHECKED);
         boolean isReliedOn = !mayAnyCallFail || call.type() == CallType.FORK;

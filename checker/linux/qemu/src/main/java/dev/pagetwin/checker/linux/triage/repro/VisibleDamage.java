@@ -55,20 +55,20 @@ final class VisibleDamage {
         List<Call> reads = oneCallPerProcess(program, CallType.READ);
         Program written = program;
         for (Call write : oneCallPerProcess(program, CallType.STORE)) {
-            written = written.then(List.of(write)).then(reads);
+            written = written.followedBy(List.of(write)).followedBy(reads);
         }
         // MADV_PAGEOUT skips a page that two processes map, and leaves a page in the swap cache during its I/O. So the
         // last program also reclaims.
-        Program pagedOut = withWaitsForIo(program.then(oneCallPerProcess(program, CallType.PAGEOUT)));
+        Program pagedOut = withWaitsForIo(program.followedBy(oneCallPerProcess(program, CallType.PAGEOUT)));
 
-        Program reclaimed = pagedOut.then(oneCallPerProcess(program, CallType.RECLAIM));
+        Program reclaimed = pagedOut.followedBy(oneCallPerProcess(program, CallType.RECLAIM));
         return Stream.of(program, withDistinctData(written), withDistinctData(pagedOut), withDistinctData(reclaimed))
-                .map(start -> start.then(reads).defined())
+                .map(start -> start.followedBy(reads).withoutUndefinedCalls())
                 .toList();
     }
 
     /**
-     * One call of this type on all pages for each possible process. {@link Program#defined} later drops the calls of
+     * One call of this type on all pages for each possible process. {@link Program#withoutUndefinedCalls} later drops the calls of
      * processes that do not exist.
      */
     private static List<Call> oneCallPerProcess(Program program, CallType type) {

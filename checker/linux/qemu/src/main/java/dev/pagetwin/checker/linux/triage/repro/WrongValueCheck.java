@@ -90,7 +90,7 @@ final class WrongValueCheck {
         Call read = access;
         if (access.type() == CallType.READ) {
             // A "read" gets both data and tags, but the check needs only the part that was wrong.
-            read = access.as(isTagWrong ? CallType.LDG : CallType.LOAD);
+            read = access.withType(isTagWrong ? CallType.LDG : CallType.LOAD);
         }
         String code = calls.expression(read.with(Arg.GRANULE, wrong.granule()));
         addVerdictForValues(code, isTagWrong ? "tag" : "data", wrong.allowed());

@@ -87,7 +87,7 @@ record ReadingPlan(
     List<PageAddress> addresses(Pause pause) {
         List<PageAddress> addresses = new ArrayList<>();
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
-            if (pause.predictedMemory().alive(mm)) {
+            if (pause.predictedMemory().isAlive(mm)) {
                 for (int va : pages) {
                     addresses.add(new PageAddress(mm, va));
                 }
@@ -105,7 +105,7 @@ record ReadingPlan(
         Memory memory = Memory.initial(finding.program().setup());
         int callsSoFar = 0;
         for (Step step : finding.program().steps()) {
-            Memory after = step.predict(memory);
+            Memory after = step.predictVmas(memory);
             if (after == null) {
                 break;
             }
@@ -126,7 +126,7 @@ record ReadingPlan(
         for (Pause pause : pauses) {
             Memory memory = pause.predictedMemory();
             for (int mm = 0; mm < Memory.PROCESSES; mm++) {
-                for (int va = 0; memory.alive(mm) && va < memory.pages(); va++) {
+                for (int va = 0; memory.isAlive(mm) && va < memory.pages(); va++) {
                     if (memory.vma(mm, va).mapped()) {
                         mapped.set(va);
                     }

@@ -27,7 +27,7 @@ class CallTableTest {
                 .map(CallRow::type)
                 .filter(type -> type != CallType.SETUP
                         && !calls.contains("[CALL_" + type + "] = MADV_")
-                        && !(type.access() ? accesses + makeCall : makeCall).contains("case CALL_" + type + ":"))
+                        && !(type.isMemoryAccess() ? accesses + makeCall : makeCall).contains("case CALL_" + type + ":"))
                 .toList();
     }
 
@@ -53,7 +53,7 @@ class CallTableTest {
     /** The executor compares with FIRST_INVISIBLE_CALL. */
     @Test
     void invisibleCallsComeLast() {
-        assertThat(Stream.of(CallType.values()).map(CallType::invisible)).isSorted();
+        assertThat(Stream.of(CallType.values()).map(CallType::isInvisibleToProcess)).isSorted();
     }
 
     @Test
@@ -65,7 +65,7 @@ class CallTableTest {
         for (Feature feature : CallTable.features()) {
             Program probe = Program.parse(
                     new Capabilities("", 4096, Map.of(), /* countsSlabs= */ true).resolve(feature.probe()));
-            assertThat(probe.defined()).as(feature.text()).isEqualTo(probe);
+            assertThat(probe.withoutUndefinedCalls()).as(feature.text()).isEqualTo(probe);
         }
     }
 

@@ -58,7 +58,7 @@ public class PromiseTest {
                     .isEqualTo("Rule");
         }
         assertThat(Files.readAllLines(Path.of("../bench/cases.toml"))).contains("[" + promise.bug() + "]");
-        promise.programs().forEach(program -> assertThat(program.defined()).isEqualTo(program));
+        promise.programs().forEach(program -> assertThat(program.withoutUndefinedCalls()).isEqualTo(program));
     }
 
     @Test

@@ -33,14 +33,14 @@ final class CorrectAnswers {
     /** Makes a call. Those of a race run in sequence, which is one of the orders that are allowed. */
     Observation next(Call call) {
         Memory memory = oracle.memory();
-        boolean judged = !memory.unchecked() && memory.defines(call);
+        boolean judged = !memory.isUnchecked() && memory.defines(call);
         List<Access> pages = new ArrayList<>();
-        for (int i = 0; call.type().access() && i < call.len(); i++) {
+        for (int i = 0; call.type().isMemoryAccess() && i < call.len(); i++) {
             pages.add(new Access(Fault.NONE, judged ? content(memory, call, i) : Content.ZERO));
         }
         // The calls of userfaultfd return the pages that they have filled.
         boolean returnsPages =
-                call.type().mayReturnError() && !call.type().invisible() || Compatibility.readsPagemap(call);
+                call.type().mayReturnError() && !call.type().isInvisibleToProcess() || Compatibility.readsPagemap(call);
         Observation seen = new Observation(returnsPages ? call.len() : 0, pages);
         // A page may need another fault and another value.
         for (int repairs = 2 * call.len() + 1; judged; repairs--) {
@@ -62,9 +62,9 @@ final class CorrectAnswers {
         if (!call.type().takes(Arg.VA)) {
             return Content.ZERO;
         }
-        Content content = Collections.min(memory.contents(call.mm(), call.va() + page), PREFERENCE);
+        Content content = Collections.min(memory.possibleContents(call.mm(), call.va() + page), PREFERENCE);
         return memory.vma(call.mm(), call.va() + page).has(Vma.Flag.MTE)
-                        || call.type().byGuest()
+                        || call.type().isByKvmGuest()
                 ? content
                 : content.with(Field.TAG, 0, Content.GRANULES, unused -> 0);
     }

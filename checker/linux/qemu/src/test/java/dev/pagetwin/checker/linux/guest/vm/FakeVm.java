@@ -144,7 +144,7 @@ public final class FakeVm implements Vm {
             }
             pages.make(calls.get(index));
             branch(answer, index, calls.get(index).type(), striking.getOrDefault(index, List.of()));
-            events.merge("pgfault", calls.get(index).type().access() ? 1 : 0, Integer::sum);
+            events.merge("pgfault", calls.get(index).type().isMemoryAccess() ? 1 : 0, Integer::sum);
             if (calls.get(index).is(Arg.VIEW, "file")) {
                 answer.messages.add(new Message(
                         Protocol.Message.TEXT, index, "\ffile\nst_blocks 0".getBytes(StandardCharsets.US_ASCII)));

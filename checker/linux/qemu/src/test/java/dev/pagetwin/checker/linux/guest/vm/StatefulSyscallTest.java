@@ -119,7 +119,7 @@ class StatefulSyscallTest {
         /** Leaves out a call that is not defined here, so that jqwik is free to remove any step. */
         void make(Call call) {
             Step step = new Step(call);
-            if (step.predict(oracle.memory()) == null) {
+            if (step.predictVmas(oracle.memory()) == null) {
                 return;
             }
             calls.add(call);

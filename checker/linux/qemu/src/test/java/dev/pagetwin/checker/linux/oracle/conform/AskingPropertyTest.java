@@ -45,7 +45,7 @@ class AskingPropertyTest {
             Memory memory = Memory.initial(program.setup());
             for (int i = 0; i < program.calls().size(); i++) {
                 Call call = program.calls().get(i);
-                memory = new Step(call).predict(memory);
+                memory = new Step(call).predictVmas(memory);
                 text.add("call" + i + ": " + call);
                 claimsOn(call, "call" + i).forEach(text::add);
                 if (asks && i == asked) {

@@ -45,7 +45,7 @@ final class CallPairs {
             Program start = new Program(
                     written.setup().with(Arg.PAGES, RECLAIM.len()).with(Arg.SETTLED, true), written.calls());
             addPairs(programs, start, callsOf(0));
-            addPairs(programs, start.then(List.of(Call.parse("fork child=B"))), callsOf(0, 1));
+            addPairs(programs, start.followedBy(List.of(Call.parse("fork child=B"))), callsOf(0, 1));
         }
         return programs;
     }
@@ -69,16 +69,16 @@ final class CallPairs {
     private static void addPairs(List<Program> programs, Program start, List<Call> calls) {
         Memory initial = Memory.initial(start.setup());
         for (Step step : start.steps()) {
-            initial = step.predict(initial);
+            initial = step.predictVmas(initial);
         }
         for (Call first : calls) {
             Memory between = after(initial, first);
             for (Call second : between == null ? List.<Call>of() : calls) {
                 Memory end = after(between, second);
                 if (end != null) {
-                    Call reclaim = RECLAIM.with(Arg.MM, end.alive(0) ? 0 : 1);
-                    programs.add(start.then(List.of(first, second, reclaim))
-                            .then(AnyCalls.onAllPages(end, Call.of(CallType.READ))));
+                    Call reclaim = RECLAIM.with(Arg.MM, end.isAlive(0) ? 0 : 1);
+                    programs.add(start.followedBy(List.of(first, second, reclaim))
+                            .followedBy(AnyCalls.onAllPages(end, Call.of(CallType.READ))));
                 }
             }
         }
@@ -86,7 +86,7 @@ final class CallPairs {
 
     /** The state after a call, which may have to fail. Null if it is not defined, or leaves no process. */
     private static Memory after(Memory memory, Call call) {
-        Memory after = memory.alive(call.mm()) ? new Step(Errors.expecting(memory, call)).predict(memory) : null;
-        return after != null && (after.alive(0) || after.alive(1)) ? after : null;
+        Memory after = memory.isAlive(call.mm()) ? new Step(Errors.withDocumentedError(memory, call)).predictVmas(memory) : null;
+        return after != null && (after.isAlive(0) || after.isAlive(1)) ? after : null;
     }
 }

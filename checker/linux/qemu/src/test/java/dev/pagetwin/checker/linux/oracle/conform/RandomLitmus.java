@@ -159,13 +159,13 @@ record RandomLitmus(Call setup, Call mmap, int pages, List<Call> calls) {
         // The test range holds both places, and has at least the pages of a full reclaim. Pinned seeds depend on that.
         Call sized = setup.with(Arg.PAGES, Math.max(secondPlace(pages) + pages + 1, fullReclaimPages()));
         List<Call> madeCalls = new ArrayList<>(List.of(mmap.with(Arg.LEN, pages)));
-        Memory memory = new Step(madeCalls.get(0)).predict(Memory.initial(sized));
+        Memory memory = new Step(madeCalls.get(0)).predictVmas(Memory.initial(sized));
         for (Call written : calls) {
             Call call = followingMoves(written.with(Arg.SWAP, setup.get(Arg.SWAP)), memory);
             boolean isLastExit = call.type() == CallType.EXIT
                     && processes(memory, /* alive= */ true).size() == 1;
             boolean isOnUnusedFile = call.type().takes(Arg.OFF) && !call.type().takes(Arg.VA) && !mmap.has(Arg.MAP);
-            Memory after = isLastExit || isOnUnusedFile ? null : new Step(call).predict(memory);
+            Memory after = isLastExit || isOnUnusedFile ? null : new Step(call).predictVmas(memory);
             if (after != null) {
                 madeCalls.add(call);
                 memory = after;
@@ -173,9 +173,9 @@ record RandomLitmus(Call setup, Call mmap, int pages, List<Call> calls) {
         }
         List<Call> observers = AnyCalls.onAllPages(memory, Call.of(CallType.OBSERVE));
         return new Program(sized, madeCalls)
-                .then(observers)
-                .then(AnyCalls.onAllPages(memory, Call.of(CallType.READ)))
-                .then(observers);
+                .followedBy(observers)
+                .followedBy(AnyCalls.onAllPages(memory, Call.of(CallType.READ)))
+                .followedBy(observers);
     }
 
     /** Gives a call to a process that exists, and lets it follow its first page to the second place. */
@@ -193,7 +193,7 @@ record RandomLitmus(Call setup, Call mmap, int pages, List<Call> calls) {
 
     private static List<Integer> processes(Memory memory, boolean alive) {
         return IntStream.range(0, Memory.PROCESSES)
-                .filter(mm -> memory.alive(mm) == alive)
+                .filter(mm -> memory.isAlive(mm) == alive)
                 .boxed()
                 .toList();
     }

@@ -58,7 +58,7 @@ class TranslatorTest {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     try {
                         Program program = Translator.translate(Counterexamples.load(file), kernel(pageSize));
-                        assertThat(Program.parse(program.toString()).defined()).isEqualTo(program);
+                        assertThat(Program.parse(program.toString()).withoutUndefinedCalls()).isEqualTo(program);
                         translated++;
                     } catch (Untranslatable e) {
                         assertThat(e.getMessage())

@@ -42,14 +42,14 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
             // The shape says how many of 4 mmaps ask for PROT_MTE. Other calls ask a third as often.
             case MTE -> flag(dice.timesOutOf(shape.taggedInFour(), isMmap ?  4 : 12));
             case POPULATE -> flag(dice.oneIn(isMmap ?  8 : 2));
-            case NORESERVE -> flag(dice.oneIn(memory.unchecked() ? 3 : 20));
+            case NORESERVE -> flag(dice.oneIn(memory.isUnchecked() ? 3 : 20));
             case GROWSDOWN -> flag(mayGrowDown(call) && dice.oneIn(4));
             case DEVICE -> flag(mayMapDevice(call) && dice.oneIn(4));
             case WIDE -> flag(shape.wide() && mayBeWide(call, range));
             case TO -> ranges.drawDestination(type, range);
             case GROW -> drawGrowth(call, range);
             // MREMAP_DONTUNMAP is invalid if the range grows, and for hugetlb pages.
-            case DONTUNMAP -> call.has(Arg.GROW) || memory.hugetlb() ? 0 : drawUniformly(arg);
+            case DONTUNMAP -> call.has(Arg.GROW) || memory.usesHugetlb() ? 0 : drawUniformly(arg);
             case CHILD -> drawOtherProcess(range.mm());
             // The number of child processes. logarithmic(n) draws from 1 to n, and favours small numbers.
             case COUNT -> dice.oneIn(6) ? MANY_CHILDREN : dice.logUniformUpTo(3);
@@ -91,13 +91,13 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
      * programs whose reads are not checked. The mapping must be anonymous and not hugetlb.
      */
     private boolean mayGrowDown(Call mmap) {
-        return memory.unchecked() && !memory.hugetlb() && !mmap.has(Arg.MAP);
+        return memory.isUnchecked() && !memory.usesHugetlb() && !mmap.has(Arg.MAP);
     }
 
     /** Whether an mmap may map device memory. */
     private boolean mayMapDevice(Call mmap) {
-        return memory.unchecked()
-                && !memory.hugetlb()
+        return memory.isUnchecked()
+                && !memory.usesHugetlb()
                 && mmap.has(Arg.MAP)
                 && kernel.has(Feature.DEVICE)
                 && memory.pages() <= MAX_DEVICE_PAGES;

@@ -47,7 +47,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         Range range = ranges().drawNear(type, previous);
         // A call that undoes another, such as munlock, covers a whole VMA more often than other calls do.
         boolean undoesEarlierCall = CallTable.row(type).has(CallRow.Flag.UNDOES);
-        boolean isSystemCallOnRange = !type.access() && type.takes(Arg.LEN);
+        boolean isSystemCallOnRange = !type.isMemoryAccess() && type.takes(Arg.LEN);
         boolean usesWholeVma = isSystemCallOnRange && dice.oneIn(undoesEarlierCall ? 2 : 8);
         return on(type, usesWholeVma ? wholeVma(defaultCallOn(type, range)) : range);
     }

@@ -24,7 +24,7 @@ record CallPreparer(ProgramDraft draft, Dice dice) {
      * preceded by a call that allows the access.
      */
     void addWithPreparation(Call call) {
-        Call withExpectedError = Errors.expecting(draft.memory(), call);
+        Call withExpectedError = Errors.withDocumentedError(draft.memory(), call);
         // Arg.ERROR is set only if the call must fail.
         if (withExpectedError.has(Arg.ERROR) && dice.oneIn(4)) {
             boolean added = draft.tryAdd(withExpectedError);
@@ -52,7 +52,7 @@ record CallPreparer(ProgramDraft draft, Dice dice) {
     private static boolean forbids(Vma vma, CallType type) {
         // A call writes if it stores data, or if it stores an MTE tag with the instruction STG.
         boolean writes = type.takes(Arg.DATA) || type == CallType.STG || type == CallType.GUEST_STG;
-        return type.access() && !vma.permits(writes ? Vma.Flag.WRITE : Vma.Flag.READ);
+        return type.isMemoryAccess() && !vma.permits(writes ? Vma.Flag.WRITE : Vma.Flag.READ);
     }
 
     /** Adds a call after the calls that its type needs. {@code vma} is the VMA at the call's first page. */

@@ -65,18 +65,18 @@ final class ProgramDraft {
             return false;
         }
         Memory after = stateAfter(call);
-        if (after == null || IntStream.range(0, Memory.PROCESSES).noneMatch(after::alive)) {
+        if (after == null || IntStream.range(0, Memory.PROCESSES).noneMatch(after::isAlive)) {
             return false;
         }
         if (call.type() == CallType.CHECKED_LOAD) {
             // A checked load compares the pointer's MTE tag with the memory's tag. Without PROT_MTE it is only an
             // ordinary load, so it is dropped.
-            if (!memory.unchecked() && !memory.vma(call.mm(), call.va()).has(Vma.Flag.MTE)) {
+            if (!memory.isUnchecked() && !memory.vma(call.mm(), call.va()).has(Vma.Flag.MTE)) {
                 return false;
             }
             // Read the memory's tag with LDG first, unless the last call has just done so. If the kernel has lost the
             // tag, the report then names the wrong tag, which is clearer than a failed tag check.
-            Call ldg = call.as(CallType.LDG);
+            Call ldg = call.withType(CallType.LDG);
             if (calls.isEmpty() || !calls.get(calls.size() - 1).equals(ldg)) {
                 calls.add(ldg);
             }
@@ -104,7 +104,7 @@ final class ProgramDraft {
 
     /** Returns the specification's state after one more call, or null if the call is undefined here. */
     private @Nullable Memory stateAfter(Call call) {
-        return new Step(call).predict(memory);
+        return new Step(call).predictVmas(memory);
     }
 
     /** Whether the kernel has every feature that a call needs. */

@@ -22,7 +22,7 @@ record ProgramEnding(ProgramDraft draft, ProgramShape shape, Dice dice) {
      * hugetlb, if the program has used them.
      */
     Program finish() {
-        if (draft.memory().unchecked()) {
+        if (draft.memory().isUnchecked()) {
             // The specification does not judge the reads of this program, so nothing is read back.
             draft.forgetTouchedPages();
         } else if (dice.oneIn(shape.hasLargeRange() ? 6 : 2)) {
@@ -31,12 +31,12 @@ record ProgramEnding(ProgramDraft draft, ProgramShape shape, Dice dice) {
         boolean locksPages = draft.hasCallOfType(CallType.MLOCK);
         // VMLCK compares the count of locked pages with the specification. For an unchecked program or hugetlb pages,
         // MUNMAP_ALL is used instead, which unmaps everything.
-        CallType accountingCheck = draft.memory().unchecked() || draft.memory().hugetlb() ? CallType.MUNMAP_ALL : CallType.VMLCK;
+        CallType accountingCheck = draft.memory().isUnchecked() || draft.memory().usesHugetlb() ? CallType.MUNMAP_ALL : CallType.VMLCK;
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
-            if (draft.memory().alive(mm)) {
+            if (draft.memory().isAlive(mm)) {
                 readTouchedPages(mm);
             }
-            if (locksPages || draft.memory().hugetlb()) {
+            if (locksPages || draft.memory().usesHugetlb()) {
                 draft.tryAdd(Call.of(accountingCheck).with(Arg.MM, mm));
             }
         }
@@ -49,7 +49,7 @@ record ProgramEnding(ProgramDraft draft, ProgramShape shape, Dice dice) {
      */
     private void swapOut(Range range) {
         // The process may have exited, and hugetlb pages cannot be swapped.
-        if (!draft.memory().alive(range.mm()) || draft.memory().hugetlb()) {
+        if (!draft.memory().isAlive(range.mm()) || draft.memory().usesHugetlb()) {
             return;
         }
         if (draft.memory().vma(range.mm(), range.va()).fileBacked()) {

@@ -68,7 +68,7 @@ record ProgramShape(
         boolean wide = drawWide(start, dice);
         int fileWeight = drawFileWeight(start, dice);
         MapWeights mapWeights = drawMapWeights(setup, fileWeight, dice);
-        boolean usesGuests = start.calls().stream().anyMatch(call -> call.type().byGuest());
+        boolean usesGuests = start.calls().stream().anyMatch(call -> call.type().isByKvmGuest());
         int taggedInFour;
         if (usesGuests) {
             taggedInFour = dice.of(0, 0, 0, 2);
@@ -141,7 +141,7 @@ record ProgramShape(
         }
         int[] weights = CallWeights.draw(dice, conditions);
         for (CallType type : favoured) {
-            boolean lacksGuest = type.byGuest() && !usesGuests;
+            boolean lacksGuest = type.isByKvmGuest() && !usesGuests;
             if (!lacksGuest && !CallTable.row(type).has(CallRow.Flag.SLOW)) {
                 weights[type.ordinal()] = Math.max(weights[type.ordinal()], CallWeights.COMMON);
             }

@@ -36,7 +36,7 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
     /** Draws a live process, usually the process of {@code previous}. */
     private int drawProcess(Range previous) {
         int mm = dice.oneIn(8) ? dice.below(Memory.PROCESSES) : previous.mm();
-        while (!memory.alive(mm)) {
+        while (!memory.isAlive(mm)) {
             mm = dice.below(Memory.PROCESSES);
         }
         return mm;
@@ -51,12 +51,12 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         int wholeHalfOrQuarter = Math.max(1, memory.pages() >> dice.below(3));
         int len = dice.of(1, 1, fewPages, wholeHalfOrQuarter);
         // The shape says how many of 8 calls cover a whole folio. A load or store does so a third as often.
-        int outOf = type.access() ? 3 * 8 : 8;
+        int outOf = type.isMemoryAccess() ? 3 * 8 : 8;
         if (type == CallType.COLLAPSE || dice.timesOutOf(shape.wholeFoliosInEight(), outOf)) {
             len = 1 << memory.setup().get(Arg.ORDER);
         }
         // These calls touch each of their pages, so the shape limits their length.
-        if (type.access() || type == CallType.UFFD_COPY) {
+        if (type.isMemoryAccess() || type == CallType.UFFD_COPY) {
             len = Math.min(len, shape.maxAccessPages());
         }
         return Math.min(len, memory.pages());
@@ -149,8 +149,8 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
             return false;
         }
         // advanced(n) gives the attributes that the same VMA has n pages further on, without the flags of single PTEs.
-        Vma actual = memory.vma(mm, va).advanced(0);
-        Vma ifContinued = memory.vma(mm, va - 1).advanced(1);
+        Vma actual = memory.vma(mm, va).pagesFurtherOn(0);
+        Vma ifContinued = memory.vma(mm, va - 1).pagesFurtherOn(1);
         return actual.equals(ifContinued);
     }
 }

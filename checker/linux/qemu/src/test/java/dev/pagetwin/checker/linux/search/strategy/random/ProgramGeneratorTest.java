@@ -45,7 +45,7 @@ class ProgramGeneratorTest {
     void everyProgramIsDefinedAndParsesBack() {
         programs(KERNEL, 1, 100).forEach(program -> {
             assertThat(program.calls()).isNotEmpty();
-            assertThat(program.defined()).isEqualTo(program);
+            assertThat(program.withoutUndefinedCalls()).isEqualTo(program);
             assertThat(Program.parse(program.toString())).isEqualTo(program);
         });
     }

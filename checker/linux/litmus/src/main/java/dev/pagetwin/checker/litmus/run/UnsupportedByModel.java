@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.litmus.run;
 
 /** Ends a case that the model or the design cannot run. The message is the reason for the SKIP. */
-final class ModelLacks extends Exception {
+final class UnsupportedByModel extends Exception {
     private static final long serialVersionUID = 1;
 
-    ModelLacks(String feature) {
+    UnsupportedByModel(String feature) {
         super("the model lacks " + feature);
     }
 }

@@ -9,21 +9,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param lazyFree whether reclaim may discard the page ({@code MADV_FREE})
  * @param writeProtected whether userfaultfd has write-protected the page
  */
-public record Value(@Nullable Content anon, boolean lazyFree, boolean writeProtected) {
-    private static final Value ZERO = written(Content.ZERO);
-    private static final Value FILE = new Value(null, /* lazyFree= */ false, /* writeProtected= */ false);
+public record PageValue(@Nullable Content anon, boolean lazyFree, boolean writeProtected) {
+    private static final PageValue ZERO = written(Content.ZERO);
+    private static final PageValue FILE = new PageValue(null, /* lazyFree= */ false, /* writeProtected= */ false);
 
     /** The value behind an empty PTE. */
-    public static Value fresh(Vma vma) {
+    public static PageValue fresh(Vma vma) {
         return vma.fileBacked() ? FILE : ZERO;
     }
 
-    public static Value written(Content content) {
-        return new Value(content, /* lazyFree= */ false, /* writeProtected= */ false);
+    public static PageValue written(Content content) {
+        return new PageValue(content, /* lazyFree= */ false, /* writeProtected= */ false);
     }
 
-    public Value protect(boolean on) {
-        return new Value(anon, lazyFree, on);
+    public PageValue withWriteProtection(boolean on) {
+        return new PageValue(anon, lazyFree, on);
     }
 
     /** Whether the page has no anonymous contents, or only zeros. Then its PTE may be empty. */

@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>{@link RaceLimits} has the restrictions on races, and {@link Rule#limit} those on a single type of call.
  */
-public final class Limits {
+public final class ExecutorLimits {
     /** The most pages of a test range at address 0. With 64K pages, more would reach the executor's own code. */
     private static final int MAX_LOW_PAGES = 32;
 
@@ -27,15 +27,15 @@ public final class Limits {
      */
     private static final Set<CallType> ONLY_WHERE_DEFINED = EnumSet.of(SETUP, DMA, FORK, SPLIT);
 
-    private Limits() {}
+    private ExecutorLimits() {}
 
     /** Whether the settings of a setup go together. If they do not, no call is defined. */
-    public static boolean consistent(Call setup) {
-        return conflict(setup) == null;
+    public static boolean isConsistentSetup(Call setup) {
+        return describeSetupConflict(setup) == null;
     }
 
     /** Says why no program can have these settings; null if they go together. */
-    public static @Nullable String conflict(Call setup) {
+    public static @Nullable String describeSetupConflict(Call setup) {
         if (!setup.has(Arg.UNCHECKED)) {
             for (Arg arg : List.of(Arg.HANDLER, Arg.POOL)) {
                 if (setup.has(arg)) {
@@ -71,18 +71,18 @@ public final class Limits {
     }
 
     private static String settingText(Call setup, Arg arg) {
-        return arg.text() + "=" + setup.word(arg);
+        return arg.text() + "=" + setup.valueText(arg);
     }
 
     /** Whether the caller exists, and the arguments are within their bounds. */
-    static boolean fits(Memory memory, Call call) {
+    static boolean hasValidArguments(Memory memory, Call call) {
         for (Arg arg : call.type().args()) {
             if (call.get(arg) < arg.min() || call.get(arg) > arg.max()) {
                 return false;
             }
         }
         // A tag on an address is allowed only in an unchecked program, and only if the call passes an address.
-        if (call.tagsAddress() && !(memory.unchecked() && call.type().passesAddress())) {
+        if (call.tagsAddress() && !(memory.isUnchecked() && call.type().passesAddress())) {
             return false;
         }
         if (call.has(Arg.TO_TAG) && !call.type().takes(Arg.TO)) {
@@ -92,16 +92,16 @@ public final class Limits {
         if (call.has(Arg.WIDE) && (memory.setup().has(Arg.LOW) || call.has(Arg.POPULATE))) {
             return false;
         }
-        return memory.alive(call.mm())
+        return memory.isAlive(call.mm())
                 && call.pagesNeeded() <= memory.pages()
                 && call.get(Arg.SHRINK) < call.len()
                 && call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES;
     }
 
     /** Whether a call may be made although the specification does not say what it does in this state. */
-    static boolean allowUndefined(Memory memory, Call call) {
-        return memory.unchecked()
-                && fits(memory, call)
+    static boolean allowsUndefinedCall(Memory memory, Call call) {
+        return memory.isUnchecked()
+                && hasValidArguments(memory, call)
                 && !RaceLimits.NEVER_RACED_OR_KILLED.contains(call.type())
                 && !ONLY_WHERE_DEFINED.contains(call.type());
     }

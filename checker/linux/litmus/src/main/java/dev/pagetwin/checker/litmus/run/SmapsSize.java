@@ -8,7 +8,7 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The sizes of {@code smaps} that say what is in memory. A test gets the change that a call makes to one. */
-enum Residency {
+enum SmapsSize {
     RSS("smaps.Rss"),
     ANONYMOUS("smaps.Anonymous"),
     ANON_HUGE_PAGES("smaps.AnonHugePages"),
@@ -18,13 +18,13 @@ enum Residency {
 
     private final String fact;
 
-    Residency(String fact) {
+    SmapsSize(String fact) {
         this.fact = fact;
     }
 
     /** The size that a test asks for by this name, such as {@code smaps.Rss}, or null. */
-    static @Nullable Residency named(String fact) {
-        for (Residency size : values()) {
+    static @Nullable SmapsSize named(String fact) {
+        for (SmapsSize size : values()) {
             if (size.fact.equals(fact)) {
                 return size;
             }
@@ -33,7 +33,7 @@ enum Residency {
     }
 
     /** The size of a process, in kB. */
-    int in(Machine m, MmId mm) {
+    int kilobytesOf(Machine m, MmId mm) {
         return switch (this) {
             case RSS -> kilobytes(m, mm, va -> m.mm(mm).present(va) != null);
             case ANONYMOUS -> kilobytes(m, mm, va -> m.mm(mm).present(va) != null && m.offset(mm, va) == null);

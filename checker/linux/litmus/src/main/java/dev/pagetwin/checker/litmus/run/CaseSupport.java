@@ -16,7 +16,7 @@ import java.util.Set;
  * Rejects a case of a litmus test that the model cannot run, before any run starts. It checks the settings, and
  * combinations of calls. {@link CallPlans#unsupportedPartOf} checks each single call.
  */
-final class CaseLimits {
+final class CaseSupport {
     /**
      * The settings that the model supports. The number of CPUs does not matter, since the model tries every
      * interleaving.
@@ -26,21 +26,21 @@ final class CaseLimits {
 
     private static final Set<String> SWAP_DEVICES = Set.of("zram", "brd", "loop", "file", "one-slot");
 
-    private CaseLimits() {}
+    private CaseSupport() {}
 
-    static void check(Litmus.Case testCase) throws ModelLacks {
+    static void requireSupported(Litmus.Case testCase) throws UnsupportedByModel {
         Program program = testCase.program();
         Call setup = program.setup();
         for (Arg arg : setup.type().args()) {
             require(SUPPORTED_SETTINGS.contains(arg) || !setup.has(arg), setup, arg, "");
         }
-        require(SWAP_DEVICES.contains(setup.word(Arg.SWAP)), setup, Arg.SWAP, "");
+        require(SWAP_DEVICES.contains(setup.valueText(Arg.SWAP)), setup, Arg.SWAP, "");
         require(setup.get(Arg.ORDER) <= Bounds.MAX_ORDER, setup, Arg.ORDER, "");
         for (int i = 0; i < program.calls().size(); i++) {
             Call call = program.calls().get(i);
             String unsupportedPart = CallPlans.unsupportedPartOf(call);
             if (unsupportedPart != null) {
-                throw new ModelLacks(unsupportedPart);
+                throw new UnsupportedByModel(unsupportedPart);
             }
             require(call.get(Arg.ORDER) <= Bounds.MAX_ORDER, call, Arg.ORDER, "");
             require(!call.has(Arg.FAIL_NTH) || i == testCase.sweptFailureCall(), call, Arg.FAIL_NTH, "; write fail-nth=*");
@@ -53,17 +53,17 @@ final class CaseLimits {
     }
 
     /** Throws unless {@code isSupported}, and names the argument with its value, followed by {@code advice}. */
-    private static void require(boolean isSupported, Call call, Arg arg, String advice) throws ModelLacks {
+    private static void require(boolean isSupported, Call call, Arg arg, String advice) throws UnsupportedByModel {
         if (!isSupported) {
-            throw new ModelLacks(call.type().text() + " " + arg.text() + "=" + call.word(arg) + advice);
+            throw new UnsupportedByModel(call.type().text() + " " + arg.text() + "=" + call.valueText(arg) + advice);
         }
     }
 
-    private static void checkExit(List<Call> race) throws ModelLacks {
+    private static void checkExit(List<Call> race) throws UnsupportedByModel {
         Call first = race.get(0);
         for (Call other : race.subList(1, race.size())) {
             if (other.mm() == first.mm() && (first.type() == CallType.EXIT || other.type() == CallType.EXIT)) {
-                throw new ModelLacks("an exit during another call of its process");
+                throw new UnsupportedByModel("an exit during another call of its process");
             }
         }
     }
@@ -72,13 +72,13 @@ final class CaseLimits {
      * Allows {@code ksm} calls on one range only. ksmd also scans the ranges of earlier calls, wherever fork and mremap
      * have taken them, and the model does not.
      */
-    private static void checkKsm(List<Call> calls) throws ModelLacks {
+    private static void checkKsm(List<Call> calls) throws UnsupportedByModel {
         Call earlierKsm = null;
         boolean hasForkOrMremapSinceKsm = false;
         for (Call call : calls) {
             if (call.type() == CallType.KSM) {
                 if (earlierKsm != null && (hasForkOrMremapSinceKsm || !earlierKsm.range().equals(call.range()))) {
-                    throw new ModelLacks("ksm on more than one range");
+                    throw new UnsupportedByModel("ksm on more than one range");
                 }
                 earlierKsm = call;
             }

@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * which schedules another run for the other release. In most tests the two releases never differ, so they need only one
  * run. This class also remembers the bits of history that plans ask for, and that the machine does not keep.
  */
-final class ReleaseChoice implements KernelChoices {
+final class CaseKernelChoices implements KernelChoices {
     static final List<LinuxRelease> RELEASES = List.of(LinuxRelease.LINUX_6_12, LinuxRelease.LINUX_7_3);
 
     private final Decisions decisions;
@@ -46,7 +46,7 @@ final class ReleaseChoice implements KernelChoices {
     /** False if Linux may keep VMAs apart that the model treats as a single VMA. */
     private boolean vmasMatchLinux = true;
 
-    ReleaseChoice(Decisions decisions, Call setup, ReachedLimits limits) {
+    CaseKernelChoices(Decisions decisions, Call setup, ReachedLimits limits) {
         this.decisions = decisions;
         this.setup = setup;
         this.limits = limits;
@@ -58,7 +58,7 @@ final class ReleaseChoice implements KernelChoices {
     }
 
     /** The {@link #number} of the run's release; empty if both have acted alike so far. */
-    String chosen() {
+    String chosenReleaseNumber() {
         return chosenRelease == null ? "" : number(chosenRelease);
     }
 
