@@ -63,10 +63,10 @@ final class Bless {
         if (!sameSteps(old, found)) {
             boolean isShorter = found.steps().size() < old.steps().size();
             boolean replacesOld = isShorter || !sameMachine(old, found);
-            return replacesOld ? found.named(old.id(), old.title()) : null;
+            return replacesOld ? found.withIdAndTitle(old.id(), old.title()) : null;
         }
         // The steps are the same. Keep the old prose, the old source (its seed), and any proof that they are minimal.
-        return found.named(old.id(), old.title())
+        return found.withIdAndTitle(old.id(), old.title())
                 .withDescription(old.description(), old.why())
                 .withEnd(found.end() == null ? old.end() : found.end())
                 .withMinimal(old.minimal())

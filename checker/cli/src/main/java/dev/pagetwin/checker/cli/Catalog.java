@@ -7,7 +7,7 @@ import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
-import dev.pagetwin.checker.model.cex.Printer;
+import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.text.ValueText;
@@ -100,7 +100,7 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
     }
 
     static Catalog designs() {
-        return of(Designs.ALL, design -> List.of(design.name(), Designs.sentence(design)), DesignJson::of);
+        return of(Designs.ALL, design -> List.of(design.name(), Designs.descriptionOf(design)), DesignJson::of);
     }
 
     static Catalog presets(List<Preset> presets) {
@@ -116,8 +116,8 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         return List.of(
                 preset.name(),
                 preset.theme(),
-                Printer.bounds(preset.bounds()) + " "
-                        + Printer.profile(preset.bounds().profile()),
+                CexPrinter.formatBounds(preset.bounds()) + " "
+                        + CexPrinter.formatProfile(preset.bounds().profile()),
                 "enabled: " + String.join(", ", preset.operations()),
                 "disabled: " + (disabled.isEmpty() ? "none" : String.join(", ", disabled)));
     }
@@ -225,7 +225,7 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
 
     private record DesignJson(String name, String sentence) {
         static DesignJson of(Design design) {
-            return new DesignJson(design.name(), Designs.sentence(design));
+            return new DesignJson(design.name(), Designs.descriptionOf(design));
         }
     }
 

@@ -107,7 +107,7 @@ final class CheckCommand extends Command {
         if (watch) {
             reject("with --watch", "--bisect", "--engine", "--master", "--shards", "--conf");
             // Validate the presets and the outputs now, since no edit of the design could correct an error in them.
-            PresetSelection.of("--preset", presets.names());
+            PresetSelection.expandNames("--preset", presets.names());
             reports.checkWritable(out);
             return new DesignWatch(this, designs, this::replayAndCheck, this::report).follow();
         }

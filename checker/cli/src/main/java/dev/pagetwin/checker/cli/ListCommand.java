@@ -64,7 +64,7 @@ final class ListCommand extends Command {
             case "features" -> PresetLists.features(word);
             case "presets" -> presetCatalog();
             case "bugs" -> Catalog.bugs();
-            case "ops" -> Catalog.ops(PresetSelection.one("--preset", preset).bounds(), word);
+            case "ops" -> Catalog.ops(PresetSelection.presetNamed("--preset", preset).bounds(), word);
             case "invariants" -> Catalog.invariants();
             default ->
                 throw new BadInput("list: found '" + list + "', expected one of " + String.join(", ", new Lists()));
@@ -79,7 +79,7 @@ final class ListCommand extends Command {
             return PresetLists.families();
         }
         boolean namesFamily = !Presets.members(word).isEmpty();
-        return Catalog.presets(namesFamily ? Presets.members(word) : PresetSelection.of("list presets", List.of(word)));
+        return Catalog.presets(namesFamily ? Presets.members(word) : PresetSelection.expandNames("list presets", List.of(word)));
     }
 
     /** The names of the lists, for shell completion and the error message. */

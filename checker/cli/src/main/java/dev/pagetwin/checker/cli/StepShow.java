@@ -180,7 +180,7 @@ public final class StepShow {
                     + Opening.mostSteps(bounds) + " for --html or --itf on a machine of this size");
         }
         RecordedRun recording = RecordedRun.of(bounds, design, compare, run.ops());
-        List<Counterexample.Step> steps = Counterexample.steps(run);
+        List<Counterexample.Step> steps = Counterexample.stepsOf(run);
         write(
                 html,
                 () -> CexPage.ofPassing(title, "by-hand", steps, recording, design)

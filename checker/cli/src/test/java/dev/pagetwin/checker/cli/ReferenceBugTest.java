@@ -95,7 +95,7 @@ class ReferenceBugTest {
         List<Op> steps = List.of(
                 new Mmap(MmId.of(0), Va.of(0), 1, Prot.RW, /* mte= */ false),
                 new Fault(MmId.of(0), Va.of(0), /* write= */ true, Pfn.of(0)));
-        assertThatCode(() -> ReferenceBug.ruleOut(
+        assertThatCode(() -> ReferenceBug.throwIfReferenceFailsToo(
                         new Bounds(1, 1, 1, 1, 1, 2, 1, scrubsAndSavesBySlot), StoreDesign.SLAB, steps))
                 .doesNotThrowAnyException();
     }

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.cex.Printer;
+import dev.pagetwin.checker.model.cex.CexPrinter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -105,8 +105,8 @@ class RunStepsTest {
             throws Exception {
         Path original = Counterexamples.directory().resolve(name);
         Counterexample cex = Counterexamples.load(original);
-        String settings = "bounds " + Printer.bounds(cex.bounds()) + "\nprofile "
-                + Printer.profile(cex.bounds().profile()) + "\n";
+        String settings = "bounds " + CexPrinter.formatBounds(cex.bounds()) + "\nprofile "
+                + CexPrinter.formatProfile(cex.bounds().profile()) + "\n";
         String text = Files.readString(original);
         String body = text.substring(text.indexOf("---\n"));
         Path file = Files.writeString(directory.resolve("a.steps"), needsSettings ? settings + body : body);

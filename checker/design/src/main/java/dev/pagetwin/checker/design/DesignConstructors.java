@@ -81,7 +81,7 @@ final class DesignConstructors {
         }
         if (calls.isEmpty()) {
             throw new DesignException("design " + design.getName() + ": found "
-                    + (values.isEmpty() ? "no parameters" : "the parameters " + DesignParameters.in(name))
+                    + (values.isEmpty() ? "no parameters" : "the parameters " + DesignParameters.parameterListOf(name))
                     + ", expected " + signatures);
         }
         throw new DesignException("design " + name + ": " + calls.size()
@@ -93,12 +93,12 @@ final class DesignConstructors {
      * punctuation.
      */
     private static List<String> split(String name) throws DesignException {
-        String list = DesignParameters.in(name).replaceAll(" *([(,)]) *", "$1");
+        String list = DesignParameters.parameterListOf(name).replaceAll(" *([(,)]) *", "$1");
         if (list.isEmpty() || list.equals("()")) {
             return List.of();
         }
         if (!DesignParameters.isList(list)) {
-            throw new DesignException("design " + DesignParameters.strip(name) + ": found " + DesignParameters.in(name)
+            throw new DesignException("design " + DesignParameters.withoutParameters(name) + ": found " + DesignParameters.parameterListOf(name)
                     + ", expected parameters such as (8,true,LAZY), in at most " + DesignParameters.MAX_LENGTH
                     + " characters");
         }

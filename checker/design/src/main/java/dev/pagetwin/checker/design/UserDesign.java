@@ -207,7 +207,7 @@ public final class UserDesign implements Design {
             @Nullable ClassLoader testLoader,
             boolean learnsLeaks)
             throws DesignException {
-        String className = DesignParameters.strip(name);
+        String className = DesignParameters.withoutParameters(name);
         // The loader stays open: the design may load more of its classes at any step.
         DesignLoader loader = new DesignLoader(
                 className, urls(classpath), testLoader != null ? testLoader : loaderOf(UserDesign.class));

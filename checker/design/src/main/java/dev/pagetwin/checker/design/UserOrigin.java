@@ -41,7 +41,7 @@ final class UserOrigin implements DesignOrigin {
         if (source == null) {
             return arguments(design.fullName(), design.classpath());
         }
-        return arguments(source.file() + DesignParameters.in(design.name()), source.libraries());
+        return arguments(source.file() + DesignParameters.parameterListOf(design.name()), source.libraries());
     }
 
     private static List<String> arguments(String name, List<Path> classpath) {
@@ -61,7 +61,7 @@ final class UserOrigin implements DesignOrigin {
     public String digest() {
         return Digest.of(
                 design.fullName(),
-                ClassFiles.digest(ClassFiles.placesOf(UserDesign.class)),
+                ClassFiles.digest(ClassFiles.locationsOf(UserDesign.class)),
                 ClassFiles.digest(design.classpath()));
     }
 

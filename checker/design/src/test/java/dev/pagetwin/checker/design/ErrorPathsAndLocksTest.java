@@ -111,7 +111,7 @@ class ErrorPathsAndLocksTest {
     @Test
     void theReportHasBothOrdersWithTheirLines() throws Exception {
         Divergence failure = replayed(explore(design("MonitorsInBothOrders"), "swap", /* symmetry= */ false));
-        assertThat(Texts.clean(failure).tree())
+        assertThat(Texts.sanitise(failure).tree())
                 .containsPattern("this at ErrorPathDesigns.java:\\d+ under saved at ErrorPathDesigns.java:\\d+")
                 .containsPattern(
                         "saved at ErrorPathDesigns.java:\\d+ under this at ErrorPathDesigns.java:aroundSave\\(\\)");

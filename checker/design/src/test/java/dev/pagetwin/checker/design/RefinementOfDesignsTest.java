@@ -176,7 +176,7 @@ class RefinementOfDesignsTest {
     void aSeriesFailsOnlyWhereItDoesHarm(String name, String failingPath) throws Exception {
         Design design = design(name);
         Set<String> failingPaths = new LinkedHashSet<>();
-        for (Preset preset : DesignPresets.applying(Presets.forRandomTests(), design)) {
+        for (Preset preset : DesignPresets.supportedBy(Presets.forRandomTests(), design)) {
             RandomSearch search = searchOf(design, preset, Compare.REFINEMENT);
             RandomSearch.Found found = search.run(1, Limit.ofSteps(2_000), Progress.NONE);
             if (found != null) {

@@ -32,15 +32,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Counts what one jqwik property has tested, and compares that with what it should have tested.
  *
  * <p>A <em>run</em> is one sequence of kernel steps. It is either a chain of actions that jqwik has drawn, or a
- * sequence that pagetwin's own random search has generated ({@link EngineRuns}). A <em>try</em> is one call of the
+ * sequence that pagetwin's own random search has generated ({@link SearchRunExecutor}). A <em>try</em> is one call of the
  * property's method by jqwik. A design is the implementation under test, a preset is a named size of the model, and a
  * gap is an unmet requirement, which fails the property. The class is used in three phases:
  *
  * <ol>
  *   <li>Before the runs, {@link TestSetup} states the requirements: presets, operations and designs to cover.
  *   <li>Each run reports its start, its steps and its end.
- *   <li>Afterwards, {@link CounterexampleHook} fails the property if {@link #gaps} finds an unmet requirement.
- *       Otherwise {@link VerdictHook} prints the {@link #conclusion}.
+ *   <li>Afterwards, {@link CounterexampleHook} fails the property if {@link #unmetRequirements} finds an unmet requirement.
+ *       Otherwise {@link VerdictHook} prints the {@link #textOfPass}.
  * </ol>
  */
 final class ChainStatistics {
@@ -70,7 +70,7 @@ final class ChainStatistics {
     private final Map<String, Coverage> stepsByDesign = new LinkedHashMap<>();
 
     /**
-     * The designs that were passed to {@link #judge}, by name. A {@code @Provide} method may load its design anew for
+     * The designs that were passed to {@link #requireDesign}, by name. A {@code @Provide} method may load its design anew for
      * each try, so one name can have several loaded copies. The first copy stands for all copies.
      */
     private final Map<String, Set<Design>> designs = new LinkedHashMap<>();
@@ -79,7 +79,7 @@ final class ChainStatistics {
      * The actions that the user has added to the chains, each with the number of times that it had already run when
      * this property began.
      */
-    private final Map<OwnAction, Long> ownActions = new LinkedHashMap<>();
+    private final Map<CountedUserAction, Long> ownActions = new LinkedHashMap<>();
 
     /**
      * For each parameter of the property's method that is a chain: whether any try has called {@code run()} on it. The
@@ -130,7 +130,7 @@ final class ChainStatistics {
      * Requires that the design runs, and that each of its {@code @Sometimes} conditions holds in at least one state. A
      * PASS then also reports the design's line coverage.
      */
-    void judge(Design design) {
+    void requireDesign(Design design) {
         designs.computeIfAbsent(nameOf(design), key -> new LinkedHashSet<>()).add(design);
     }
 
@@ -143,18 +143,18 @@ final class ChainStatistics {
     }
 
     /** Requires a run in each preset, and that each kind of operation takes effect at least once. */
-    void require(List<Preset> presets, List<OpKind> kinds) {
+    void requirePresetsAndOperations(List<Preset> presets, List<OpKind> kinds) {
         presets.forEach(preset -> requiredPresets.add(preset.name()));
         kinds.forEach(kind -> requiredOperations.add(kind.name()));
     }
 
     /** Requires that an action that the user has added runs at least once. */
-    void require(OwnAction action) {
+    void requireAction(CountedUserAction action) {
         ownActions.putIfAbsent(action, action.runs());
     }
 
     /** Records, for each chain among the parameters of a finished try, whether the try has run it. */
-    void tried(List<Object> parameters) {
+    void recordTry(List<Object> parameters) {
         for (int index = 0; index < parameters.size(); index++) {
             if (parameters.get(index) instanceof LockstepChain chain) {
                 boolean hasRun = chain.running() != RunningState.NOT_RUN;
@@ -167,17 +167,17 @@ final class ChainStatistics {
      * Notes that the property itself has failed. The test may still pass, if a jqwik lifecycle hook expects the
      * failure.
      */
-    void propertyFailed() {
+    void recordPropertyFailure() {
         hasFailed = true;
     }
 
-    /** Adds an item to the "not tested" list of a PASS. Unlike the {@link #gaps}, it does not fail the property. */
+    /** Adds an item to the "not tested" list of a PASS. Unlike the {@link #unmetRequirements}, it does not fail the property. */
     void addUntested(String item) {
         notTestedItems.add(item);
     }
 
     /** Adds a line that only a property with {@code @StatisticsReport} prints. */
-    void addInventory(String line) {
+    void addDetailLine(String line) {
         detailLines.add(line);
     }
 
@@ -185,7 +185,7 @@ final class ChainStatistics {
      * Records the start of a run, and returns the observer that counts its steps. {@code runUnit} is the word for the
      * run in messages: "chain" or "run".
      */
-    Observer start(String runUnit, Design design, Preset preset) {
+    Observer recordRunStart(String runUnit, Design design, Preset preset) {
         unit = runUnit;
         presetOfEachRun.add(preset.name());
         return stepsByDesign.computeIfAbsent(nameOf(design), key -> new Coverage());
@@ -202,7 +202,7 @@ final class ChainStatistics {
      * Records how a run has ended. The twin holds the run's specification and design. A run that has found a bug gets a
      * note, since the property may catch the error and pass nevertheless.
      */
-    void ended(Twin twin) {
+    void recordRunEnd(Twin twin) {
         boolean hasFoundBug = twin.divergence() != null;
         if (hasFoundBug) {
             notes.add("the " + unit + "s found a bug, which the test catches");
@@ -213,7 +213,7 @@ final class ChainStatistics {
         }
     }
 
-    boolean hasStarted() {
+    boolean hasStartedARun() {
         return !presetOfEachRun.isEmpty();
     }
 
@@ -222,7 +222,7 @@ final class ChainStatistics {
      * together with a value to count. jqwik throws for an empty table, and that error would hide the property's
      * failure.
      */
-    void publish() {
+    void publishToJqwik() {
         presetOfEachRun.forEach(
                 preset -> Statistics.label(LockstepChains.PRESETS).collect(preset));
         total().operations().forEach((operation, counts) -> {
@@ -239,8 +239,8 @@ final class ChainStatistics {
     }
 
     /** Returns a message for each unmet requirement. Any such message fails a property that has found no bug. */
-    List<String> gaps() {
-        if (!hasStarted()) {
+    List<String> unmetRequirements() {
+        if (!hasStartedARun()) {
             return expectsRuns ? List.of("no step ran; call run() on the chain") : List.of();
         }
         // The operations that got past their precondition at least once. taken() counts the calls that have succeeded,
@@ -279,12 +279,12 @@ final class ChainStatistics {
      * Takes note that the property searches all presets, and so should reproduce each known bug. A known bug is a leak
      * that was already seen when the design was loaded and inspected.
      */
-    void searchesAllPresets() {
+    void requireKnownBugsReproduced() {
         isFullSearch = true;
     }
 
     /** Lines of advice that tell the user how to get the untested parts of the designs tested. */
-    List<String> remedies() {
+    List<String> adviceOnUntestedCode() {
         List<String> lines = new ArrayList<>();
         designs.values().forEach(copies -> lines.addAll(firstCopy(copies).remedy()));
         return lines;
@@ -323,7 +323,7 @@ final class ChainStatistics {
     }
 
     /** The text of a PASS: how much has run, what was not tested, and other notes. */
-    String conclusion() {
+    String textOfPass() {
         if (hasFailed) {
             return "the expected failure came after " + Phrases.count(presetOfEachRun.size(), unit);
         }
@@ -364,7 +364,7 @@ final class ChainStatistics {
     }
 
     /** The further lines that a property with {@code @StatisticsReport} prints. */
-    List<String> inventory() {
+    List<String> detailLines() {
         List<String> lines = new ArrayList<>(detailLines);
         designs.values().forEach(copies -> lines.addAll(firstCopy(copies).notes()));
         return lines;

@@ -43,7 +43,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>chains</em>, which are random sequences of actions. Each action takes one or more kernel <em>steps</em>.
  *
  * <ul>
- *   <li>If the property has passed but has tested too little (see {@link ChainStatistics#gaps}), the hook fails it.
+ *   <li>If the property has passed but has tested too little (see {@link ChainStatistics#unmetRequirements}), the hook fails it.
  *   <li>If the property has failed with a divergence, a disagreement between design and specification, jqwik has
  *       already shrunk the chain by removing actions. The hook minimises it further by removing single steps. Then it
  *       writes the remaining steps to a counterexample file, and replaces the property's error by an error that names
@@ -59,16 +59,16 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         ChainStatistics.CURRENT.set(statistics);
         PropertyExecutionResult result = property.executeAndFinally(ChainStatistics.CURRENT::remove);
         // Hand the counts to jqwik, for its report of statistics.
-        statistics.publish();
+        statistics.publishToJqwik();
         if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
             // A gap is something that should have been tested, but was not. Any gap makes the coverage inconclusive.
-            TestResult coverage = ModelVerdicts.judge(new Gaps("coverage", statistics.gaps()));
+            TestResult coverage = ModelVerdicts.judge(new Gaps("coverage", statistics.unmetRequirements()));
             if (!coverage.isInconclusive()) {
                 return result;
             }
             List<String> message = new ArrayList<>(List.of(coverage.text()));
             // Add advice on how to close the gaps.
-            message.addAll(statistics.remedies());
+            message.addAll(statistics.adviceOnUntestedCode());
             return result.mapToFailed(String.join(System.lineSeparator(), message));
         }
         Throwable thrown = result.throwable().orElse(null);
@@ -96,7 +96,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
     public TryExecutionResult aroundTry(TryLifecycleContext context, TryExecutor aTry, List<Object> parameters) {
         TryExecutionResult result = aTry.execute(parameters);
         if (parameters.stream().anyMatch(LockstepChain.class::isInstance)) {
-            ChainStatistics.current().tried(parameters);
+            ChainStatistics.current().recordTry(parameters);
         }
         return result;
     }
@@ -137,7 +137,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
             if (!reproduces(setup, error.ops, failure)) {
                 return notReproduced(error);
             }
-            Heartbeat progress = Heartbeat.start("minimising the failure of " + name);
+            Heartbeat progress = Heartbeat.afterFailure("minimising the failure of " + name);
             RandomSearch.Found found = new RandomSearch.Found(setup.preset(), error.ops, error.divergence);
             // The minimiser may use the operations that the test allows, and also any step of the failing run. The
             // user's own actions may have taken steps that the test's restrictions forbid.
@@ -192,7 +192,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
                 : setup.design();
         Run replay = Run.of(setup.preset().bounds(), fresh, setup.compare(), ops);
         // keeps() says whether the new divergence counts as the same failure.
-        return failure.keeps(replay.divergence());
+        return failure.matches(replay.divergence());
     }
 
     /**

@@ -13,7 +13,7 @@ final class Heartbeat implements Stop, Progress {
     private static final int PERIOD_SECONDS = 5;
 
     private final Consumer<String> printer;
-    private final long start = System.nanoTime();
+    private final long afterFailure = System.nanoTime();
     private long dueSeconds = PERIOD_SECONDS;
     private String status = "";
 
@@ -23,13 +23,13 @@ final class Heartbeat implements Stop, Progress {
 
     /** For the work of a test that may still pass. The progress goes on the test's own line. */
     static Heartbeat ofTest(String test) {
-        TestLine.begin(test);
-        return new Heartbeat(TestLine::progress);
+        ConsoleStatusLine.begin(test);
+        return new Heartbeat(ConsoleStatusLine::progress);
     }
 
     /** For the work after a failure. The progress gets lines of its own. */
-    static Heartbeat start(String work) {
-        TestLine.endWithoutPass();
+    static Heartbeat afterFailure(String work) {
+        ConsoleStatusLine.endWithoutPass();
         return new Heartbeat(text -> System.err.println("pagetwin: " + work + ": " + text));
     }
 
@@ -46,7 +46,7 @@ final class Heartbeat implements Stop, Progress {
     }
 
     private synchronized void printIfDue() {
-        long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
+        long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - afterFailure);
         if (seconds >= dueSeconds) {
             dueSeconds = seconds + PERIOD_SECONDS;
             printer.accept(status.isEmpty() ? seconds + " s" : status);

@@ -64,7 +64,7 @@ public final class ImplementationChains implements Arbitrary<ActionChain<Twin>> 
     }
 
     private static LockstepChains refiningSpec(Design design) {
-        return LockstepChains.ofBuiltIn(design).besideSearch();
+        return LockstepChains.ofBuiltIn(design).leavingCoverageToSearch();
     }
 
     /** {@link Arbitraries#frequencyOf} does the same, but only in jqwik's own threads. */

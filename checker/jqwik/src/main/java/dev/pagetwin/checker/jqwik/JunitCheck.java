@@ -120,7 +120,7 @@ public final class JunitCheck implements FailureWriter {
             return result;
         } finally {
             // End the test's line of progress on the console, if no verdict has ended it.
-            TestLine.endWithoutPass();
+            ConsoleStatusLine.endWithoutPass();
         }
     }
 
@@ -173,7 +173,7 @@ public final class JunitCheck implements FailureWriter {
                     .map(JunitCheck::headline)
                     .toList();
             String skippedNote = skipped.isEmpty() ? "" : "; " + Phrases.first(2, skipped);
-            TestLine.finish(name, "PASS: " + result.conclusion() + skippedNote);
+            ConsoleStatusLine.finish(name, "PASS: " + result.conclusion() + skippedNote);
             // Print the details of passed tests too. For a litmus test (a short program of system calls), the details
             // are the table of its possible outcomes, which the user wants to see.
             details(result, test -> !test.isSkipped()).forEach(System.out::println);
@@ -185,7 +185,7 @@ public final class JunitCheck implements FailureWriter {
                         .map(line -> System.lineSeparator() + line)
                         .collect(Collectors.joining());
         // Maven does not print the reason for a skip, so print it here.
-        TestLine.finish(name, "skipped: " + report);
+        ConsoleStatusLine.finish(name, "skipped: " + report);
         throw new TestAbortedException(report);
     }
 

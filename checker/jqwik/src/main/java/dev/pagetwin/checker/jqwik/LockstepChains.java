@@ -91,19 +91,19 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
 
     int maxSteps = Integer.MAX_VALUE;
     /** Whether {@link #withFullCoverage} was called. */
-    boolean fullCoverage;
+    boolean requiresFullCoverage;
 
     /**
      * The actions of {@link #withAction}, with their weights. Each is an {@code OwnAction}, but the field cannot have
      * that type, because the published javadoc is built without that class.
      */
-    List<Tuple2<Integer, Action<Twin>>> ownActions = List.of();
+    List<Tuple2<Integer, Action<Twin>>> userActions = List.of();
 
     /**
      * Whether the same test class also runs {@link LockstepContract#searchAgrees}. That search checks whether enough of
      * the design was tested, so the chains skip that check.
      */
-    boolean isBesideSearch;
+    boolean leavesCoverageToSearch;
 
     /** Whether the user has restricted the operations with {@link #only}, {@link #without} or {@link #where}. */
     boolean isRestricted;
@@ -115,10 +115,10 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     boolean isBuiltIn;
 
     private LockstepChains(Design design, List<Preset> requestedPresets) {
-        this.compare = Designs.compare(design);
+        this.compare = Designs.defaultComparison(design);
         this.design = design;
         this.requestedPresets = requestedPresets;
-        this.presets = DesignPresets.applying(requestedPresets, design);
+        this.presets = DesignPresets.supportedBy(requestedPresets, design);
     }
 
     /**
@@ -175,7 +175,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         // The faulty variant usually has the name of its original. If no built-in design has that name, use the
         // variant.
         Design base = Objects.requireNonNullElse(Designs.named(bug.design().name()), bug.design());
-        return ofBuiltIn(bug.design(), presets).comparing(Designs.compare(base));
+        return ofBuiltIn(bug.design(), presets).comparing(Designs.defaultComparison(base));
     }
 
     static LockstepChains ofBuiltIn(Design design, String... presets) {
@@ -186,7 +186,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
 
     private static LockstepChains inPresets(Design design, String... names) {
         // Without names, this selects the default presets. An error message calls the argument "preset".
-        return new LockstepChains(design, PresetSelection.of("preset", List.of(names)));
+        return new LockstepChains(design, PresetSelection.expandNames("preset", List.of(names)));
     }
 
     /**
@@ -199,7 +199,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     public LockstepChains only(String... names) {
         for (String name : names) {
             Set<OpKind> kinds = kindsNamed(name);
-            if (kinds.stream().noneMatch(this::canTake)) {
+            if (kinds.stream().noneMatch(this::allowsAnyStepOf)) {
                 throw new BadInput("operation: found '" + name
                         + "', expected one that the presets and earlier restrictions allow");
             }
@@ -250,7 +250,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      */
     public LockstepChains withFullCoverage() {
         LockstepChains copy = copy();
-        copy.fullCoverage = true;
+        copy.requiresFullCoverage = true;
         return copy;
     }
 
@@ -269,9 +269,9 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
             throw new BadInput("withAction: found the weight " + weight + ", expected at least 1");
         }
         LockstepChains copy = copy();
-        copy.ownActions = new ArrayList<>(ownActions);
-        String name = "action " + (ownActions.size() + 1) + " of withAction for " + design.name();
-        copy.ownActions.add(Tuple.of(weight, OwnAction.of(name, action)));
+        copy.userActions = new ArrayList<>(userActions);
+        String name = "action " + (userActions.size() + 1) + " of withAction for " + design.name();
+        copy.userActions.add(Tuple.of(weight, CountedUserAction.of(name, action)));
         return copy;
     }
 
@@ -300,24 +300,24 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return copy;
     }
 
-    /** Returns chains that do not check whether enough of the design was tested. See {@link #isBesideSearch}. */
-    LockstepChains besideSearch() {
+    /** Returns chains that do not check whether enough of the design was tested. See {@link #leavesCoverageToSearch}. */
+    LockstepChains leavingCoverageToSearch() {
         LockstepChains copy = copy();
-        copy.isBesideSearch = true;
+        copy.leavesCoverageToSearch = true;
         return copy;
     }
 
     private LockstepChains copy() {
         LockstepChains copy = new LockstepChains(design, requestedPresets);
-        copy.ownActions = ownActions;
-        copy.isBesideSearch = isBesideSearch;
+        copy.userActions = userActions;
+        copy.leavesCoverageToSearch = leavesCoverageToSearch;
         copy.isRestricted = isRestricted;
         copy.isBuiltIn = isBuiltIn;
         copy.allowed = allowed;
         copy.compare = compare;
         copy.reports = reports;
         copy.maxSteps = maxSteps;
-        copy.fullCoverage = fullCoverage;
+        copy.requiresFullCoverage = requiresFullCoverage;
 
         return copy;
     }
@@ -325,10 +325,10 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /** @throws BadInput if the restrictions leave no operation */
     @Override
     public RandomGenerator<ActionChain<Twin>> generator(int genSize) {
-        for (Tuple2<Integer, Action<Twin>> weightAndAction : ownActions) {
-            OwnAction action = (OwnAction) weightAndAction.get2();
+        for (Tuple2<Integer, Action<Twin>> weightAndAction : userActions) {
+            CountedUserAction action = (CountedUserAction) weightAndAction.get2();
             // Make the property fail at its end if this action has never run.
-            ChainStatistics.current().require(action);
+            ChainStatistics.current().requireAction(action);
         }
         // TestSetup builds the chains from this object's options.
         return new TestSetup(this).generator(genSize);
@@ -340,7 +340,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /** Whether a preset has an operation of this kind that the restrictions allow. */
-    boolean canTake(OpKind kind) {
+    boolean allowsAnyStepOf(OpKind kind) {
         for (Preset preset : presets) {
             if (preset.enables(kind)) {
                 // List every step of this kind whose argument values the preset permits.

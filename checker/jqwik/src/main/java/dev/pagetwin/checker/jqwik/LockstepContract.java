@@ -145,14 +145,14 @@ public abstract class LockstepContract {
     @Example
     public void seededBugsAreAbsent() {
         // besideSearch() turns off the check that enough of the design was tested, since searchAgrees makes that check.
-        TestSetup setup = new TestSetup(chains().besideSearch());
-        RunSchedule schedule = setup.schedule();
+        TestSetup setup = new TestSetup(chains().leavingCoverageToSearch());
+        RunSchedule schedule = setup.searchSchedule();
         // The first runs of a schedule replay the counterexamples. replays() is their number.
         if (schedule.replays() == 0) {
             printNothingToRun("seededBugsAreAbsent", "presets were named");
             return;
         }
-        setup.engine().execute("seededBugsAreAbsent", planRuns(schedule, schedule.replays(), /* seed= */ 0));
+        setup.searchExecutor().execute("seededBugsAreAbsent", planRuns(schedule, schedule.replays(), /* seed= */ 0));
     }
 
     /**
@@ -165,18 +165,18 @@ public abstract class LockstepContract {
     @Property(tries = 1)
     public void searchAgrees(@ForAll("anySeed") long seed) {
         TestSetup setup = new TestSetup(chains());
-        RunSchedule schedule = setup.schedule();
+        RunSchedule schedule = setup.searchSchedule();
         int count = TestOptions.tries().map(tries -> RUNS_PER_TRY * tries).orElse(DEFAULT_RUNS);
-        setup.engine().execute("searchAgrees", planRuns(schedule, count, seed));
+        setup.searchExecutor().execute("searchAgrees", planRuns(schedule, count, seed));
         ChainStatistics statistics = ChainStatistics.current();
         if (presets().isEmpty()) {
-            statistics.searchesAllPresets();
+            statistics.requireKnownBugsReproduced();
         }
         // A PASS lists the parts of the schedule that this number of runs has not reached.
         schedule.leftOut(count).forEach(statistics::addUntested);
         // The inventory has details that are printed only with jqwik's @StatisticsReport.
-        statistics.addInventory("real sizes: " + schedule.describeStressRuns(count));
-        statistics.addInventory("exhaustive: " + schedule.describeExhausted(count));
+        statistics.addDetailLine("real sizes: " + schedule.describeStressRuns(count));
+        statistics.addDetailLine("exhaustive: " + schedule.describeExhausted(count));
     }
 
     /** The first {@code count} runs of the schedule. Each run gets its own seed, derived from the given seed. */
@@ -236,7 +236,7 @@ public abstract class LockstepContract {
      * build.
      */
     private static void printNothingToRun(String test, String reason) {
-        TestLine.finish(test, "nothing to run, since " + reason);
+        ConsoleStatusLine.finish(test, "nothing to run, since " + reason);
     }
 
     /**
@@ -245,12 +245,12 @@ public abstract class LockstepContract {
      */
     @Provide
     protected final Arbitrary<ActionChain<Twin>> anyChain() {
-        return chains().besideSearch();
+        return chains().leavingCoverageToSearch();
     }
 
     /** The seed of {@link #searchAgrees}. */
     @Provide
     protected final Arbitrary<Long> anySeed() {
-        return EngineRuns.SEEDS;
+        return SearchRunExecutor.SEEDS;
     }
 }

@@ -48,7 +48,7 @@ import net.jqwik.api.state.Transformer;
 final class MmActions {
     private static final int MAX_ACTIONS = 80;
 
-    /** The name of the action that runs {@link #end}. It may be drawn like other actions, and also ends every chain. */
+    /** The name of the action that runs {@link #cleanUp}. It may be drawn like other actions, and also ends every chain. */
     static final String CLEANUP = "read back and free all pages";
 
     private final Bounds bounds;
@@ -92,9 +92,9 @@ final class MmActions {
                 // Try steps that the state forbids or that must wait, and then only steps that must wait for a task.
                 .withAction(6, rejectedStep(Weights.FORBIDDEN))
                 .withAction(8, rejectedStep(Weights.CONTENDED))
-                .withAction(10, tag())
-                .withAction(3, write())
-                .withAction(5, read())
+                .withAction(10, storeTag())
+                .withAction(3, storeData())
+                .withAction(5, loadData())
                 .withAction(10, onFolio("swap out", goals::swapOut))
                 .withAction(4, partlyOnFolio("swap out", goals::swapOut))
                 .withAction(3, failingSwapOut())
@@ -104,7 +104,7 @@ final class MmActions {
                 .withAction(3, onFolio("unmap for migration", goals::freeze))
                 .withAction(5, swapoff())
                 .withAction(5, finishAllWork())
-                .withAction(3, Action.just(Transformer.mutate(CLEANUP, this::end)))
+                .withAction(3, Action.just(Transformer.mutate(CLEANUP, this::cleanUp)))
                 .withMaxTransformations(MAX_ACTIONS)
                 .improveShrinkingWith(KeepLaterActions::new);
     }
@@ -113,7 +113,7 @@ final class MmActions {
      * Reads back and frees all pages. Many lost memory tags show only when a page is mapped again, and many leaks only
      * when all memory is free.
      */
-    void end(Twin twin) {
+    void cleanUp(Twin twin) {
         Cleanup.end(resume(twin));
     }
 
@@ -171,19 +171,19 @@ final class MmActions {
     // ---- Longer sequences, which random single steps would seldom complete
 
     /** Faults a page in if necessary, and stores a memory tag in it. */
-    private Action.Dependent<Twin> tag() {
+    private Action.Dependent<Twin> storeTag() {
         return twin ->
                 drawOrSkip(arbitraries.tagStores(twin.machine()), store -> afterFaults(store, /* write= */ true));
     }
 
     /** Faults a page in if necessary, and stores data in it. */
-    private Action.Dependent<Twin> write() {
+    private Action.Dependent<Twin> storeData() {
         return twin ->
                 drawOrSkip(arbitraries.dataStores(twin.machine()), store -> afterFaults(store, /* write= */ true));
     }
 
     /** Faults in a page that has no present PTE, and reads it. */
-    private Action.Dependent<Twin> read() {
+    private Action.Dependent<Twin> loadData() {
         return twin ->
                 drawOrSkip(arbitraries.faultingLoads(twin.machine()), load -> afterFaults(load, /* write= */ false));
     }

@@ -151,7 +151,7 @@ final class MmArbitraries {
      * Draws an operation that meets the condition. It first draws a kind that has such an operation, and then an
      * operation of that kind. So a kind is not more likely just because it has many possible arguments.
      */
-    private Optional<Arbitrary<Op>> ops(Predicate<Op> condition) {
+    private Optional<Arbitrary<Op>> opsMatching(Predicate<Op> condition) {
         // get2() is the list of operations in a (weight, operations) pair.
         boolean hasMatch =
                 weightedGroups.stream().anyMatch(group -> group.get2().stream().anyMatch(condition));
@@ -162,7 +162,7 @@ final class MmArbitraries {
         Arbitrary<List<Op>> matchingGroup = Arbitraries.frequency(weightedGroups)
                 .filter(/* maxMisses= */ Integer.MAX_VALUE, ops -> ops.stream().anyMatch(condition));
         // The index is drawn before the number of matches is known. So draw a large number, and reduce it with %.
-        Arbitrary<Integer> anyIndex = between(0, Integer.MAX_VALUE);
+        Arbitrary<Integer> anyIndex = uniformBetween(0, Integer.MAX_VALUE);
         return Optional.of(Combinators.combine(matchingGroup, anyIndex).as((ops, index) -> {
             List<Op> matching = ops.stream().filter(condition).toList();
             return matching.get(index % matching.size());
@@ -170,7 +170,7 @@ final class MmArbitraries {
     }
 
     Optional<Arbitrary<Op>> enabledOps(Machine m) {
-        return ops(op -> op.guard(m) == null);
+        return opsMatching(op -> op.guard(m) == null);
     }
 
     /**
@@ -178,7 +178,7 @@ final class MmArbitraries {
      * how much they are worth testing, and the operation's reason must rank at least {@code minInterest}.
      */
     Optional<Arbitrary<Op>> rejectedOps(Machine m, int minInterest) {
-        return ops(op -> Weights.interest(op.guard(m)) >= minInterest);
+        return opsMatching(op -> Weights.interest(op.guard(m)) >= minInterest);
     }
 
     /** Draws an enabled operation together with a race: another CPU uses a present PTE during the operation. */
@@ -191,7 +191,7 @@ final class MmArbitraries {
         // In three of four cases, the race comes just before the step writes the PTE. That finds the most bugs, since
         // it makes every earlier read of the PTE stale.
         Arbitrary<Boolean> beforeWrite = Arbitraries.frequency(Tuple.of(3, true), Tuple.of(1, false));
-        Arbitrary<PteRace> races = Combinators.combine(mappedAddresses.get(), beforeWrite, between(1, MAX_PTE_ACCESSES))
+        Arbitrary<PteRace> races = Combinators.combine(mappedAddresses.get(), beforeWrite, uniformBetween(1, MAX_PTE_ACCESSES))
                 .as((at, isBeforeWrite, accessNumber) ->
                         new PteRace(accessTo(m, at), at.mm(), at.va(), isBeforeWrite, accessNumber));
         return enabledOps(m).map(ops -> Combinators.combine(ops, races).as(Raced::new));
@@ -224,9 +224,9 @@ final class MmArbitraries {
      * sets them. The tag is nonzero, unless 0 is the only tag value of the machine.
      */
     Optional<Arbitrary<Access>> tagStores(Machine m) {
-        Arbitrary<Integer> granules = between(0, m.bounds().granules() - 1);
+        Arbitrary<Integer> granules = uniformBetween(0, m.bounds().granules() - 1);
         int highestTag = m.bounds().tags() - 1;
-        Arbitrary<Integer> tags = between(Math.min(1, highestTag), highestTag);
+        Arbitrary<Integer> tags = uniformBetween(Math.min(1, highestTag), highestTag);
         Arbitrary<Boolean> isHeap = Arbitraries.of(true, false);
         return addresses(m, at -> vma(m, at).mte() && vma(m, at).prot().writable())
                 .map(addresses ->
@@ -270,7 +270,7 @@ final class MmArbitraries {
     }
 
     /** Draws an integer uniformly. By default, jqwik would prefer small values. */
-    static Arbitrary<Integer> between(int min, int max) {
+    static Arbitrary<Integer> uniformBetween(int min, int max) {
         return Arbitraries.integers().between(min, max).withDistribution(RandomDistribution.uniform());
     }
 

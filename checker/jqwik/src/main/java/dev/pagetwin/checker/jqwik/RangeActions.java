@@ -67,22 +67,22 @@ final class RangeActions {
 
     /** Adds these actions. Their weights are relative to the weights in {@link MmActions#chains}. */
     ActionChainArbitrary<Twin> addTo(ActionChainArbitrary<Twin> chains) {
-        return chains.withAction(25, call(this::mmap))
-                .withAction(40, call(this::populate))
-                .withAction(30, call(this::setTags))
-                .withAction(40, call(this::swapOut))
-                .withAction(25, call(this::swapIn))
-                .withAction(8, call(this::swapoff))
-                .withAction(16, call(m -> Arbitraries.of(bounds.deviceIds()).map(Swapon::new)))
-                .withAction(18, call(this::fork))
-                .withAction(18, call(this::mremap))
-                .withAction(18, call(this::mprotect))
-                .withAction(10, call(this::munmap))
-                .withAction(5, call(m -> processes(m::alive).map(Bulk.Exit::new)));
+        return chains.withAction(25, actionDrawing(this::mmap))
+                .withAction(40, actionDrawing(this::populate))
+                .withAction(30, actionDrawing(this::setTags))
+                .withAction(40, actionDrawing(this::swapOut))
+                .withAction(25, actionDrawing(this::swapIn))
+                .withAction(8, actionDrawing(this::swapoff))
+                .withAction(16, actionDrawing(m -> Arbitraries.of(bounds.deviceIds()).map(Swapon::new)))
+                .withAction(18, actionDrawing(this::fork))
+                .withAction(18, actionDrawing(this::mremap))
+                .withAction(18, actionDrawing(this::mprotect))
+                .withAction(10, actionDrawing(this::munmap))
+                .withAction(5, actionDrawing(m -> processes(m::alive).map(Bulk.Exit::new)));
     }
 
     /** An action that draws a call for the current state, and makes it. jqwik does not shrink the call's arguments. */
-    private Action.Dependent<Twin> call(Function<Machine, Arbitrary<Op>> calls) {
+    private Action.Dependent<Twin> actionDrawing(Function<Machine, Arbitrary<Op>> calls) {
         return twin -> calls.apply(twin.machine()).map(asTransformer).dontShrink();
     }
 
@@ -96,7 +96,7 @@ final class RangeActions {
     /** Faults in a range that has a VMA but no PTEs, and stores a value in each page. */
     private Arbitrary<Op> populate(Machine m) {
         // The call takes consecutive frames, so shorten the range if it would run past the machine's last frame.
-        return combine(ranges(m, at -> hasVma(m, at) && !hasPte(m, at)), frames(m), below(bounds.data()))
+        return combine(ranges(m, at -> hasVma(m, at) && !hasPte(m, at)), frames(m), numbersBelow(bounds.data()))
                 .as((range, firstFrame, data) -> {
                     int len = Math.min(range.len(), bounds.pages() - firstFrame.index());
                     return new Bulk.Populate(range.mm(), range.va(), len, firstFrame, data);
@@ -109,7 +109,7 @@ final class RangeActions {
      */
     private Arbitrary<Op> setTags(Machine m) {
         Arbitrary<Integer> objects = Arbitraries.of(1, Math.min(2, bounds.granules()), bounds.granules());
-        return combine(ranges(m, at -> isPresent(m, at) && isTaggable(m, at)), objects, below(bounds.tags()))
+        return combine(ranges(m, at -> isPresent(m, at) && isTaggable(m, at)), objects, numbersBelow(bounds.tags()))
                 .as((range, count, tag) -> new Bulk.SetTags(range.mm(), range.va(), range.len(), count, tag));
     }
 
@@ -135,7 +135,7 @@ final class RangeActions {
     private Arbitrary<Op> mremap(Machine m) {
         Arbitrary<Integer> growth = Arbitraries.of(0, 0, 1, -1, -2);
         // "to" is drawn from the addresses and one extra value, which stands for no destination.
-        return combine(ranges(m, at -> hasPte(m, at)), growth, below(bounds.vas() + 1))
+        return combine(ranges(m, at -> hasPte(m, at)), growth, numbersBelow(bounds.vas() + 1))
                 .as((range, extra, to) -> {
                     // The new size is at least one page, and at most the whole address space.
                     int newSize = Math.max(1, Math.min(range.len() + extra, bounds.vas()));
@@ -205,12 +205,12 @@ final class RangeActions {
      * still holds the tags of its last owner.
      */
     private static <T> Arbitrary<T> mostlyFirst(List<T> ids) {
-        return below(2 * ids.size()).map(index -> ids.get(index < ids.size() ? index : 0));
+        return numbersBelow(2 * ids.size()).map(index -> ids.get(index < ids.size() ? index : 0));
     }
 
     /** Draws a number from 0 to {@code count - 1}. */
-    private static Arbitrary<Integer> below(int count) {
-        return MmArbitraries.between(0, count - 1);
+    private static Arbitrary<Integer> numbersBelow(int count) {
+        return MmArbitraries.uniformBetween(0, count - 1);
     }
 
     private static boolean hasVma(Machine m, Address at) {

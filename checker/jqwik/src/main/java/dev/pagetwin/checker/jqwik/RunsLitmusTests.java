@@ -5,7 +5,7 @@ import org.apiguardian.api.API;
 
 /**
  * A test class that runs litmus tests. The second program has the base class for those. Through this interface,
- * {@link UnrunFiles} can tell that a project has such a test, without depending on that program.
+ * {@link UnusedTestFileFinder} can tell that a project has such a test, without depending on that program.
  */
 @API(status = API.Status.INTERNAL, since = "4.0")
 public interface RunsLitmusTests {

@@ -35,11 +35,11 @@ public final class SeedHook implements AroundPropertyHook {
             // A project may tell jqwik to reject seeds that are fixed in its sources. This seed is not one of those.
             attributes.setWhenFixedSeed(FixedSeedMode.ALLOW);
         }
-        attributes.seed().ifPresent(chosen -> TestLine.begin(context.label() + ", seed " + chosen));
+        attributes.seed().ifPresent(chosen -> ConsoleStatusLine.begin(context.label() + ", seed " + chosen));
 
         PropertyExecutionResult result = property.execute();
         if (result.status() == PropertyExecutionResult.Status.FAILED) {
-            ChainStatistics.ofProperty().propertyFailed();
+            ChainStatistics.ofProperty().recordPropertyFailure();
         }
         return result;
     }

@@ -75,7 +75,7 @@ public final class ShrinkingHook implements AroundPropertyHook, AroundTryHook {
                 throw new PropertyEnded();
             }
             TryExecutionResult result = execute(aTry, parameters);
-            boolean usesChains = statistics.hasStarted();
+            boolean usesChains = statistics.hasStartedARun();
             if (!result.isFalsified() || !usesChains) {
                 return result;
             }

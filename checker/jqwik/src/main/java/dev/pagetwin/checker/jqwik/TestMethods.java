@@ -33,6 +33,6 @@ final class TestMethods {
 
     static boolean isSeed(Parameter parameter) {
         ForAll values = parameter.getAnnotation(ForAll.class);
-        return values != null && values.value().equals(EngineRuns.SEEDS_PROVIDER);
+        return values != null && values.value().equals(SearchRunExecutor.SEEDS_PROVIDER);
     }
 }

@@ -47,7 +47,7 @@ record TestSetup(LockstepChains settings) {
      */
     RandomGenerator<ActionChain<Twin>> generator(int genSize) {
         ChainStatistics statistics = prepareStatistics();
-        if (!settings.isBesideSearch) {
+        if (!settings.leavesCoverageToSearch) {
             statistics.addUntested("real sizes, seeded bugs and exhaustive searches, which LockstepContract has");
         }
         if (settings.isBuiltIn && !makesBulkCalls()) {
@@ -90,7 +90,7 @@ record TestSetup(LockstepChains settings) {
                 machine.bounds(),
                 settings.design,
                 settings.compare,
-                boots.incrementAndGet() == 1 ? statistics.start("chain", settings.design, machine) : Observer.NONE));
+                boots.incrementAndGet() == 1 ? statistics.recordRunStart("chain", settings.design, machine) : Observer.NONE));
         if (isWide) {
             chains = actions.withCallsOnRanges(chains);
         }
@@ -100,7 +100,7 @@ record TestSetup(LockstepChains settings) {
         if (settings.design.triesLocks()) {
             chains = chains.withAction(BUSY_LOCK_WEIGHT, actions.callWithBusyLock());
         }
-        for (Tuple2<Integer, Action<Twin>> own : settings.ownActions) {
+        for (Tuple2<Integer, Action<Twin>> own : settings.userActions) {
             // The pair holds the weight and the action.
             chains = chains.withAction(own.get1(), own.get2());
         }
@@ -108,14 +108,14 @@ record TestSetup(LockstepChains settings) {
                 new ChainSetup(settings.design, machine, settings.compare, settings.allowed, settings.reports);
         Consumer<Twin> afterRun = twin -> {
             if (boots.get() == 1) {
-                statistics.ended(twin);
+                statistics.recordRunEnd(twin);
             }
         };
-        return chains.map(chain -> new LockstepChain(chain, setup, actions::end, afterRun));
+        return chains.map(chain -> new LockstepChain(chain, setup, actions::cleanUp, afterRun));
     }
 
     /** The runs of pagetwin's own engine in the same presets. */
-    RunSchedule schedule() {
+    RunSchedule searchSchedule() {
         return new RunSchedule(
                 settings.design,
                 settings.compare,
@@ -124,9 +124,9 @@ record TestSetup(LockstepChains settings) {
     }
 
     /** Prepares a test that runs pagetwin's own engine, with the same restrictions. */
-    EngineRuns engine() {
+    SearchRunExecutor searchExecutor() {
         prepareStatistics();
-        return new EngineRuns(settings.allowed, settings.maxSteps, settings.reports);
+        return new SearchRunExecutor(settings.allowed, settings.maxSteps, settings.reports);
     }
 
     private boolean hasNamedPresets() {
@@ -135,7 +135,7 @@ record TestSetup(LockstepChains settings) {
 
     /** Records in the property's statistics what the test must cover, and what it leaves out. */
     private ChainStatistics prepareStatistics() {
-        if (Ops.KINDS.stream().noneMatch(settings::canTake)) {
+        if (Ops.KINDS.stream().noneMatch(settings::allowsAnyStepOf)) {
             throw new BadInput("the restrictions allow no operation");
         }
         ChainStatistics statistics = ChainStatistics.current();
@@ -144,8 +144,8 @@ record TestSetup(LockstepChains settings) {
             statistics.addUntested("runs of more than " + Phrases.count(settings.maxSteps, "step"));
         }
         // If the same test class also runs a search, that search judges the coverage instead.
-        if (!settings.isBesideSearch) {
-            statistics.judge(settings.design);
+        if (!settings.leavesCoverageToSearch) {
+            statistics.requireDesign(settings.design);
             statistics.addUntested(Scope.LINUX);
             for (String reason : DesignPresets.skipReasons(settings.requestedPresets, settings.design)) {
                 // A built-in design may be unable to run in some default presets. That is listed as untested only if
@@ -153,14 +153,14 @@ record TestSetup(LockstepChains settings) {
                 if (hasNamedPresets() || settings.design instanceof UserDesign) {
                     statistics.addUntested(Scope.skippedRuns(reason));
                 } else {
-                    statistics.addInventory(Scope.skippedRuns(reason));
+                    statistics.addDetailLine(Scope.skippedRuns(reason));
                 }
             }
-            DesignPresets.notes(settings.requestedPresets, settings.design).forEach(statistics::addInventory);
-            if (settings.fullCoverage) {
-                statistics.require(
+            DesignPresets.notes(settings.requestedPresets, settings.design).forEach(statistics::addDetailLine);
+            if (settings.requiresFullCoverage) {
+                statistics.requirePresetsAndOperations(
                         hasNamedPresets() ? settings.presets : List.of(),
-                        Ops.KINDS.stream().filter(settings::canTake).toList());
+                        Ops.KINDS.stream().filter(settings::allowsAnyStepOf).toList());
             }
         }
         return statistics;

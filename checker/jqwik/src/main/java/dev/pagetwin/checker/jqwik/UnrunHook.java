@@ -42,7 +42,7 @@ public final class UnrunHook implements AroundPropertyHook, AfterContainerHook {
         if (test == null) {
             // The container without a class is jqwik's engine, which ends last.
             reportProblems();
-        } else if (UnrunCode.usesPagetwin(test)) {
+        } else if (IgnoredTestFinder.usesPagetwin(test)) {
             tests.add(test);
         }
     }
@@ -50,8 +50,8 @@ public final class UnrunHook implements AroundPropertyHook, AfterContainerHook {
     private void reportProblems() {
         Set<String> problems = new LinkedHashSet<>();
         for (Class<?> test : tests) {
-            problems.addAll(UnrunCode.of(test));
-            problems.addAll(UnrunFiles.of(Path.of(""), test, instances.values()));
+            problems.addAll(IgnoredTestFinder.findProblems(test));
+            problems.addAll(UnusedTestFileFinder.findProblems(Path.of(""), test, instances.values()));
         }
         tests.clear();
         instances.clear();

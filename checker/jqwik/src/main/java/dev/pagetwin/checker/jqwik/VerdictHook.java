@@ -31,19 +31,19 @@ public final class VerdictHook implements AroundPropertyHook {
                 || !context.findAnnotationsInContainer(StatisticsReport.class).isEmpty();
         boolean hasOnlyChain = takesAtMostAChain(context.targetMethod());
         context.wrapReporter(shown -> new QuietReporter(
-                shown, () -> statistics.hasStarted() && !wantsTables, () -> verdictReported.get() && hasOnlyChain));
+                shown, () -> statistics.hasStartedARun() && !wantsTables, () -> verdictReported.get() && hasOnlyChain));
 
         try {
             PropertyExecutionResult result = property.execute();
             if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
-                if (statistics.hasStarted()) {
-                    TestLine.finish(name(context, result), "PASS: " + statistics.conclusion());
+                if (statistics.hasStartedARun()) {
+                    ConsoleStatusLine.finish(name(context, result), "PASS: " + statistics.textOfPass());
                     verdictReported.set(true);
                 } else {
-                    TestLine.end("PASS: no chain of pagetwin ran");
+                    ConsoleStatusLine.end("PASS: no chain of pagetwin ran");
                 }
                 if (wantsTables) {
-                    statistics.inventory().forEach(note -> System.out.println("pagetwin: " + note));
+                    statistics.detailLines().forEach(note -> System.out.println("pagetwin: " + note));
                 }
             } else if (result.throwable().map(Throwable::getCause).orElse(null) instanceof DetailedFailure) {
                 // This error lists the steps. For any other error, jqwik's report is needed to show them.
@@ -51,7 +51,7 @@ public final class VerdictHook implements AroundPropertyHook {
             }
             return result;
         } finally {
-            TestLine.endWithoutPass();
+            ConsoleStatusLine.endWithoutPass();
         }
     }
 

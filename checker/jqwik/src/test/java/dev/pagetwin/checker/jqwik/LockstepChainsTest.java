@@ -365,12 +365,12 @@ class LockstepChainsTest {
     void eachDesignOfAPropertyNeedsAChainAndItsOwnConditions() {
         ChainStatistics statistics = new ChainStatistics();
         Preset preset = Presets.get("tiny-swap");
-        List.of("mte", "mte-slab", "mte-compressed").forEach(name -> statistics.judge(Designs.named(name)));
-        Observer first = statistics.start("chain", Designs.named("mte"), preset);
+        List.of("mte", "mte-slab", "mte-compressed").forEach(name -> statistics.requireDesign(Designs.named(name)));
+        Observer first = statistics.recordRunStart("chain", Designs.named("mte"), preset);
         first.stepped(Machine.boot(preset.bounds()), preset.alphabet().get(0).get(0), Result.OK);
         first.sometimes("savesTags", true);
-        statistics.start("chain", Designs.named("mte-slab"), preset).sometimes("savesTags", false);
-        assertThat(statistics.gaps())
+        statistics.recordRunStart("chain", Designs.named("mte-slab"), preset).sometimes("savesTags", false);
+        assertThat(statistics.unmetRequirements())
                 .containsExactly("designs on which no chain ran: mte-compressed", "no chain met @Sometimes savesTags");
     }
 

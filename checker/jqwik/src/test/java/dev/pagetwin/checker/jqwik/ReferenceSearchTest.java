@@ -139,12 +139,12 @@ class ReferenceSearchTest {
     }
 
     private static void search(SuitePart part, long seed) {
-        new EngineRuns(op -> true, Integer.MAX_VALUE, FailureReport.DEFAULT_DIRECTORY)
+        new SearchRunExecutor(op -> true, Integer.MAX_VALUE, FailureReport.DEFAULT_DIRECTORY)
                 .execute("testing " + part.text(), part.runs(seed));
     }
 
     @Provide
     Arbitrary<Long> anySeed() {
-        return EngineRuns.SEEDS;
+        return SearchRunExecutor.SEEDS;
     }
 }

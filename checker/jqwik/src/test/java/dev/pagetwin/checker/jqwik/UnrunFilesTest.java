@@ -31,7 +31,7 @@ class UnrunFilesTest {
     }
 
     private List<String> unrun() {
-        return UnrunFiles.of(project, getClass(), List.of(new BothTest()));
+        return UnusedTestFileFinder.findProblems(project, getClass(), List.of(new BothTest()));
     }
 
     private Path add(String name) throws IOException {
@@ -79,11 +79,11 @@ class UnrunFilesTest {
     @Test
     void aContractThatTheBuildLeavesOutRunsNoFile() throws IOException {
         add("src/test/counterexamples/a.cex");
-        assertThat(UnrunFiles.of(project, getClass(), List.of())).hasSize(1);
-        assertThat(UnrunFiles.mayRunElsewhere(BothTest.class)).isFalse();
-        assertThat(UnrunFiles.mayRunElsewhere(Watched.class))
+        assertThat(UnusedTestFileFinder.findProblems(project, getClass(), List.of())).hasSize(1);
+        assertThat(UnusedTestFileFinder.mayRunElsewhere(BothTest.class)).isFalse();
+        assertThat(UnusedTestFileFinder.mayRunElsewhere(Watched.class))
                 .as("a class with an unusual name counts only if the user has chosen tests")
                 .isEqualTo(System.getProperty("test") != null);
-        assertThat(UnrunFiles.mayRunElsewhere(getClass())).isTrue();
+        assertThat(UnusedTestFileFinder.mayRunElsewhere(getClass())).isTrue();
     }
 }

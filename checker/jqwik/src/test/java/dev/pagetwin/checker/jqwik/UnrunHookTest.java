@@ -242,7 +242,7 @@ class UnrunHookTest {
         ClassLoader withJupiter = thread.getContextClassLoader();
         thread.setContextClassLoader(ClassLoader.getPlatformClassLoader());
         try {
-            assertThat(UnrunCode.of(BesideJupiter.class))
+            assertThat(IgnoredTestFinder.findProblems(BesideJupiter.class))
                     .singleElement()
                     .asString()
                     .contains("ofJupiter: no engine");

@@ -161,7 +161,7 @@ public final class Answers {
             // The steps are minimal for the posted series, but perhaps not for this proposed fix of it.
             // So the new counterexample does not claim to be minimal.
             Minimal unshrunk = new Minimal(run.ops().size(), null, Minimal.Claim.UNFINISHED);
-            failure = Counterexample.found(
+            failure = Counterexample.ofFailingRun(
                     committed.id(),
                     DesignField.of(bug.design()),
                     committed.preset(),
@@ -232,7 +232,7 @@ public final class Answers {
     private static Question searchParameters(Design design, String name) {
         // fitting() adapts the preset to the design. The last argument lets the search treat states as equal if they
         // differ only in their numbering (symmetry reduction). That is valid if the design saves tags by swap slot.
-        return Question.all(DesignPresets.fitting(Presets.get(name), design), design, design.savesTagsBySlot());
+        return Question.all(DesignPresets.withProfileOfDesign(Presets.get(name), design), design, design.savesTagsBySlot());
     }
 
     /** Runs a search, and turns its failure, if any, into a counterexample for the given bug. */

@@ -244,7 +244,7 @@ final class ChosenRun {
 
     /** The steps in the form in which a counterexample file lists them. {@link #ops} gives the bare operations. */
     List<Counterexample.Step> steps() {
-        return Counterexample.steps(run.recorded());
+        return Counterexample.stepsOf(run.recorded());
     }
 
     /**

@@ -73,7 +73,7 @@ class UsersSideTest {
             Design design = UserDesign.load("example." + name, List.of(classes));
             Counterexample cex = CompiledDesigns.run(design, compare, steps);
             RecordedRun recording = RecordedRun.of(cex, design);
-            assertThat(Texts.clean(recording.divergence()))
+            assertThat(Texts.sanitise(recording.divergence()))
                     .as("recording changes nothing")
                     .isEqualTo(cex.divergence());
             return new Report(cex, recording, design);

@@ -38,7 +38,7 @@ import outside.TagDesigns;
 class RareHistoriesTest {
     private static RunSchedule schedule(Class<?> type) throws Exception {
         Design design = UserDesign.of(type);
-        return new RunSchedule(design, Designs.compare(design), Presets.forRandomTests(), SeededBugRun.committed());
+        return new RunSchedule(design, Designs.defaultComparison(design), Presets.forRandomTests(), SeededBugRun.committed());
     }
 
     private static Stream<PlannedRun> runs(RunSchedule schedule, long seed, int count, Origin... origins) {

@@ -55,7 +55,7 @@ class RunScheduleTest {
 
     private static List<PlannedRun> runs(Design design, PlannedRun.Origin... origins) {
         RunSchedule schedule =
-                new RunSchedule(design, Designs.compare(design), Presets.forRandomTests(), SeededBugRun.committed());
+                new RunSchedule(design, Designs.defaultComparison(design), Presets.forRandomTests(), SeededBugRun.committed());
         return IntStream.range(0, TRIES)
                 .mapToObj(number -> schedule.run(number, number))
                 .filter(run -> List.of(origins).contains(run.origin()))

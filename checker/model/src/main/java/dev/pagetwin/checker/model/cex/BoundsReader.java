@@ -37,7 +37,7 @@ public final class BoundsReader {
     /**
      * The keys of the {@code bounds} field, in the order in which they must come. The keys after "data" are optional.
      */
-    public static final List<String> SIZES = List.of(
+    public static final List<String> SIZE_KEYS = List.of(
             "mms",
             "vas",
             "pages",
@@ -53,7 +53,7 @@ public final class BoundsReader {
             "regions");
 
     /** The keys of the {@code profile} field, in the order in which they must come. The last three are optional. */
-    public static final List<String> PROFILE = List.of("save", "slotcache", "device", "scrub", "claim", "cpu");
+    public static final List<String> PROFILE_KEYS = List.of("save", "slotcache", "device", "scrub", "claim", "cpu");
 
     private static final int MAX_GRANULES = 4096;
 
@@ -102,42 +102,42 @@ public final class BoundsReader {
      *
      * @throws CexException if a size or region is malformed, or they contradict each other
      */
-    public static Bounds bounds(Words words, Profile profile) throws CexException {
-        Sizes sizes = sizes(words);
-        return sizes.toBounds(profile).withRegions(regions(words, sizes));
+    public static Bounds readBounds(WordCursor words, Profile profile) throws CexException {
+        Sizes sizes = readSizes(words);
+        return sizes.toBounds(profile).withRegions(readRegions(words, sizes));
     }
 
     /**
      * Reads the numbers of a {@code bounds} field. {@code number(min, max)} parses a value, and throws if it is out of
      * range.
      */
-    static Sizes sizes(Words words) throws CexException {
-        int mms = sizeValue(words, "mms").number(1, Bounds.MAX_MMS);
-        int vas = sizeValue(words, "vas").number(1, Va.MAX);
-        int pages = sizeValue(words, "pages").number(1, Pfn.MAX);
-        int slots = sizeValue(words, "slots").number(1, SlotId.MAX);
-        int granules = sizeValue(words, "granules").number(1, MAX_GRANULES);
-        int tags = sizeValue(words, "tags").number(1, MAX_VALUES);
-        int data = sizeValue(words, "data").number(1, MAX_VALUES);
+    static Sizes readSizes(WordCursor words) throws CexException {
+        int mms = nextSizeValue(words, "mms").parseNumber(1, Bounds.MAX_MMS);
+        int vas = nextSizeValue(words, "vas").parseNumber(1, Va.MAX);
+        int pages = nextSizeValue(words, "pages").parseNumber(1, Pfn.MAX);
+        int slots = nextSizeValue(words, "slots").parseNumber(1, SlotId.MAX);
+        int granules = nextSizeValue(words, "granules").parseNumber(1, MAX_GRANULES);
+        int tags = nextSizeValue(words, "tags").parseNumber(1, MAX_VALUES);
+        int data = nextSizeValue(words, "data").parseNumber(1, MAX_VALUES);
         // An optional size that is left out means no shmem pages, no large folios, one swap device, or no contpte.
-        int offsets = words.hasKey("offsets") ? sizeValue(words, "offsets").number(1, MAX_OFFSETS) : 0;
-        int order = words.hasKey("order") ? sizeValue(words, "order").number(1, maxOrder(pages)) : 0;
-        int devices = words.hasKey("devices") ? devices(sizeValue(words, "devices"), slots, order) : 1;
-        int cont = words.hasKey("cont") ? cont(sizeValue(words, "cont")) : 0;
+        int offsets = words.nextHasKey("offsets") ? nextSizeValue(words, "offsets").parseNumber(1, MAX_OFFSETS) : 0;
+        int order = words.nextHasKey("order") ? nextSizeValue(words, "order").parseNumber(1, maxOrder(pages)) : 0;
+        int devices = words.nextHasKey("devices") ? parseDeviceCount(nextSizeValue(words, "devices"), slots, order) : 1;
+        int cont = words.nextHasKey("cont") ? parseContPtes(nextSizeValue(words, "cont")) : 0;
         return new Sizes(mms, vas, pages, slots, granules, tags, data, offsets, order, devices, cont);
     }
 
     /** Reads the next word of a {@code bounds} field, which must be {@code key=value}, and returns the value. */
-    private static Word sizeValue(Words words, String key) throws CexException {
-        return words.value(SIZES, SIZES.indexOf(key));
+    private static Word nextSizeValue(WordCursor words, String key) throws CexException {
+        return words.nextValue(SIZE_KEYS, SIZE_KEYS.indexOf(key));
     }
 
     /**
      * Reads the number of swap devices. Each device gets the same number of slots. That number must be a multiple of
      * the size of a large folio, since a folio's slots lie on one device.
      */
-    private static int devices(Word word, int slots, int order) throws CexException {
-        int devices = word.number(2, Math.min(slots, Bounds.MAX_DEVICES));
+    private static int parseDeviceCount(Word word, int slots, int order) throws CexException {
+        int devices = word.parseNumber(2, Math.min(slots, Bounds.MAX_DEVICES));
         int slotsPerFolio = 1 << order;
         if (slots % (devices * slotsPerFolio) != 0) {
             throw word.unexpected("a number of swap devices that divides " + slots + " slots evenly");
@@ -146,8 +146,8 @@ public final class BoundsReader {
     }
 
     /** Reads the number of PTEs in a contpte block. */
-    private static int cont(Word word) throws CexException {
-        int cont = word.number(1, MAX_CONT_PTES);
+    private static int parseContPtes(Word word) throws CexException {
+        int cont = word.parseNumber(1, MAX_CONT_PTES);
         boolean isPowerOfTwo = Integer.bitCount(cont) == 1;
         if (!isPowerOfTwo) {
             throw word.unexpected("a power of two");
@@ -162,14 +162,14 @@ public final class BoundsReader {
     }
 
     /** Parses the optional tag storage regions at the end of the line. */
-    static List<Region> regions(Words words, Sizes sizes) throws CexException {
-        if (!words.hasKey("ratio")) {
-            words.end();
+    static List<Region> readRegions(WordCursor words, Sizes sizes) throws CexException {
+        if (!words.nextHasKey("ratio")) {
+            words.requireEndOfLine();
             return List.of();
         }
-        int ratio = sizeValue(words, "ratio").number(1, MAX_RATIO);
-        Word word = sizeValue(words, "regions");
-        words.end();
+        int ratio = nextSizeValue(words, "ratio").parseNumber(1, MAX_RATIO);
+        Word word = nextSizeValue(words, "regions");
+        words.requireEndOfLine();
         try {
             List<Region> regions = RegionText.parse(word.text(), ratio, sizes.pages());
             // parse() returns null for wrong syntax, and throws for a region that is well-formed but impossible.
@@ -187,33 +187,33 @@ public final class BoundsReader {
      *
      * @throws CexException if a setting is missing or malformed
      */
-    public static Profile profile(Words words) throws CexException {
+    public static Profile readProfile(WordCursor words) throws CexException {
         // choice() returns the value from the array whose spelling, given by the function, equals the word. "save" says
         // when tags are saved for swap, and "device" says whether the swap device is synchronous.
-        SaveAt save = Fields.choice(profileValue(words, "save"), SaveAt.values(), ValueText::text);
-        String slotCache = Fields.choice(profileValue(words, "slotcache"), new String[] {"on", "off"}, text -> text);
-        Device device = Fields.choice(profileValue(words, "device"), Device.values(), ValueText::text);
+        SaveAt save = FieldCursor.parseChoice(nextProfileValue(words, "save"), SaveAt.values(), ValueText::text);
+        String slotCache = FieldCursor.parseChoice(nextProfileValue(words, "slotcache"), new String[] {"on", "off"}, text -> text);
+        Device device = FieldCursor.parseChoice(nextProfileValue(words, "device"), Device.values(), ValueText::text);
         // With "scrub", the kernel zeroes the tags of every new page.
-        boolean scrub = words.hasKey("scrub");
+        boolean scrub = words.nextHasKey("scrub");
         if (scrub) {
             // Only check the value. "on" is the only legal value, since "off" is written by leaving the key out.
-            Fields.choice(profileValue(words, "scrub"), new String[] {"on"}, text -> text);
+            FieldCursor.parseChoice(nextProfileValue(words, "scrub"), new String[] {"on"}, text -> text);
         }
         // If the next word is not cpu=, it must be claim=. An unknown word thus gets the error for a malformed claim=.
-        boolean expectsClaim = words.hasMore() && !words.hasKey("cpu");
+        boolean expectsClaim = words.hasMore() && !words.nextHasKey("cpu");
         Claim claim = expectsClaim
-                ? Fields.choice(profileValue(words, "claim"), NON_DEFAULT_CLAIMS, ValueText::text)
+                ? FieldCursor.parseChoice(nextProfileValue(words, "claim"), NON_DEFAULT_CLAIMS, ValueText::text)
                 : Claim.ON_DEMAND;
-        Cpu cpu = words.hasKey("cpu")
-                ? Fields.choice(profileValue(words, "cpu"), Cpu.ALL.toArray(Cpu[]::new), Cpu::text)
+        Cpu cpu = words.nextHasKey("cpu")
+                ? FieldCursor.parseChoice(nextProfileValue(words, "cpu"), Cpu.ALL.toArray(Cpu[]::new), Cpu::text)
                 : Cpu.DEFAULT;
-        words.end();
+        words.requireEndOfLine();
         return new Profile(save, slotCache.equals("on"), device, scrub, claim, cpu);
     }
 
     /** Reads the next word of a {@code profile} field, which must be {@code key=value}, and returns the value. */
-    private static Word profileValue(Words words, String key) throws CexException {
-        return words.value(PROFILE, PROFILE.indexOf(key));
+    private static Word nextProfileValue(WordCursor words, String key) throws CexException {
+        return words.nextValue(PROFILE_KEYS, PROFILE_KEYS.indexOf(key));
     }
 
     /**

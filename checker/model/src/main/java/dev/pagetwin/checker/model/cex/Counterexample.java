@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A counterexample: a sequence of steps after which a design (the implementation under test) differs from the
- * specification. This record is the content of a {@code .cex} file; {@link Parser} shows an example. The constructor
+ * specification. This record is the content of a {@code .cex} file; {@link CexParser} shows an example. The constructor
  * checks that every field fits the format, so printing and parsing give the same record back.
  *
  * <p>The first difference is the <em>divergence</em>. It is often internal, such as a wrong count. The optional
@@ -84,8 +84,8 @@ public record Counterexample(
          * harm yet, the end names the harm that could follow from the wrong state. Returns null if no such risk is
          * known either.
          */
-        public static @Nullable End of(Counterexample cex, Design design) {
-            End immediate = of(cex, design, /* ops= */ List.of());
+        public static @Nullable End atFailingStep(Counterexample cex, Design design) {
+            End immediate = afterFurtherSteps(cex, design, /* ops= */ List.of());
             if (immediate != null) {
                 return immediate;
             }
@@ -94,7 +94,7 @@ public record Counterexample(
         }
 
         /** Runs {@code ops} after the counterexample, up to the first user-visible effect; null if there is none. */
-        public static @Nullable End of(Counterexample cex, Design design, List<Op> ops) {
+        public static @Nullable End afterFurtherSteps(Counterexample cex, Design design, List<Op> ops) {
             // An ImpactRun replays the counterexample, and can then go on past the divergence. It is null, and its
             // step() returns null, if the run has become inconclusive, so that no harm can be determined.
             ImpactRun run = ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
@@ -126,36 +126,36 @@ public record Counterexample(
         // Texts has the format's rules. Texts.VALUE and Texts.DESCRIPTION are the maximum lengths of a field's value
         // and of a line of the description. Texts.STEPS is the maximum number of steps.
         requireValid("id", id, Texts.isName(id));
-        requireValid("title", title, Texts.isText(title, Texts.VALUE));
-        requireValid("design", design, Texts.isDesign(design));
+        requireValid("title", title, Texts.isFreeText(title, Texts.MAX_VALUE_LENGTH));
+        requireValid("design", design, Texts.isDesignName(design));
         // A file says "none" if it has no seeded bug, so no bug may have that name.
         requireValid("bug", String.valueOf(bug), bug == null || (Texts.isName(bug) && !bug.equals("none")));
-        requireValid("preset", preset, Texts.isPreset(preset));
-        requireValid("source", source, Texts.isText(source, Texts.VALUE));
-        requireValid("why", why, why.isEmpty() || Texts.isText(why, Texts.VALUE));
+        requireValid("preset", preset, Texts.isPresetName(preset));
+        requireValid("source", source, Texts.isFreeText(source, Texts.MAX_VALUE_LENGTH));
+        requireValid("why", why, why.isEmpty() || Texts.isFreeText(why, Texts.MAX_VALUE_LENGTH));
         // Rewrap the overlong lines.
-        description = Texts.description(List.copyOf(description));
+        description = Texts.rewrapDescription(List.copyOf(description));
         requireValid(
                 "description", "", !description.isEmpty() && !description.get(0).isBlank());
-        description.forEach(line -> requireValid("description", line, Texts.isDescription(line, Texts.DESCRIPTION)));
+        description.forEach(line -> requireValid("description", line, Texts.isDescriptionLine(line, Texts.MAX_DESCRIPTION_LENGTH)));
         steps = List.copyOf(steps);
-        requireValid("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= Texts.STEPS);
+        requireValid("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= Texts.MAX_STEPS);
         // reads() tests whether the steps could be parsed again after printing.
-        requireValid("steps", steps.toString(), StepReader.reads(bounds, steps));
+        requireValid("steps", steps.toString(), StepReader.canBeReadBack(bounds, steps));
         if (end != null) {
-            requireValid("harm", end.harm().words(), Texts.isText(end.harm().words(), Texts.DESCRIPTION));
-            requireValid("steps", end.steps().toString(), StepReader.reads(bounds, end.steps()));
+            requireValid("harm", end.harm().words(), Texts.isFreeText(end.harm().words(), Texts.MAX_DESCRIPTION_LENGTH));
+            requireValid("steps", end.steps().toString(), StepReader.canBeReadBack(bounds, end.steps()));
         }
         // Sanitise and shorten the divergence's text, so that it fits the format.
-        divergence = Texts.clean(divergence);
+        divergence = Texts.sanitise(divergence);
         requireValid("step", "step " + divergence.step(), divergence.step() == steps.size());
         // The field "breaks" lists the names of the violated properties, such as NoLostTags.
         String breaks = String.join(", ", divergence.broken());
-        requireValid("breaks", breaks, breaks.length() <= Texts.VALUE && areDistinctPropertyNames(divergence.broken()));
+        requireValid("breaks", breaks, breaks.length() <= Texts.MAX_VALUE_LENGTH && areDistinctPropertyNames(divergence.broken()));
     }
 
     private static boolean areDistinctPropertyNames(List<String> names) {
-        return names.stream().allMatch(Texts::isProperty)
+        return names.stream().allMatch(Texts::isPropertyName)
                 && names.stream().distinct().count() == names.size();
     }
 
@@ -170,7 +170,7 @@ public record Counterexample(
      *
      * @throws IllegalArgumentException if the run did not diverge
      */
-    public static Counterexample found(
+    public static Counterexample ofFailingRun(
             String id,
             String design,
             String preset,
@@ -186,7 +186,7 @@ public record Counterexample(
         List<String> description = List.of("Found by search.");
         return new Counterexample(
                 id,
-                title(Texts.clean(divergence)),
+                title(Texts.sanitise(divergence)),
                 design,
                 /* bug= */ null,
                 preset,
@@ -195,7 +195,7 @@ public record Counterexample(
                 minimal,
                 source,
                 description,
-                steps(run),
+                stepsOf(run),
                 divergence,
                 /* end= */ null,
                 /* why= */ "");
@@ -210,13 +210,13 @@ public record Counterexample(
     /** The generated title: the summary of the divergence, cut to the maximum length of a field. */
     private static String title(Divergence divergence) {
         String summary = divergence.summary();
-        return summary.length() <= Texts.VALUE
+        return summary.length() <= Texts.MAX_VALUE_LENGTH
                 ? summary
-                : summary.substring(0, Texts.VALUE - 3).strip() + "...";
+                : summary.substring(0, Texts.MAX_VALUE_LENGTH - 3).strip() + "...";
     }
 
     /** The steps of a run, with the specification's results. */
-    public static List<Step> steps(Run run) {
+    public static List<Step> stepsOf(Run run) {
         List<Step> steps = new ArrayList<>();
         for (int i = 0; i < run.ops().size(); i++) {
             steps.add(new Step(run.ops().get(i), run.results().get(i)));
@@ -230,7 +230,7 @@ public record Counterexample(
     }
 
     /** A copy with another id and title. */
-    public Counterexample named(String newId, String newTitle) {
+    public Counterexample withIdAndTitle(String newId, String newTitle) {
         return with(copy -> {
             copy.id = newId;
             copy.title = newTitle;
@@ -241,19 +241,19 @@ public record Counterexample(
      * A copy whose id consists of the design, the failing operation, and a digest of the machine and the steps, such as
      * {@code mte-unuse-3af631fe}. Two different counterexamples thus never get the same file name.
      */
-    public Counterexample namedBySteps() {
+    public Counterexample withIdFromSteps() {
         String digest = Digest.of(
                 design,
-                Printer.bounds(bounds),
-                Printer.profile(bounds.profile()),
+                CexPrinter.formatBounds(bounds),
+                CexPrinter.formatProfile(bounds.profile()),
                 compare.name(),
                 ops().stream().map(OpText::of).collect(Collectors.joining("\n")));
         Op failing = steps.get(steps.size() - 1).op();
         // An id has at most Texts.NAME characters. The operation may take half of them, and the design gets what is
         // left. kebab() converts a text to kebab case, and cuts it to a length.
-        String operation = Texts.kebab(Ops.kindOf(failing).name(), Texts.NAME / 2);
+        String operation = Texts.toKebabCase(Ops.kindOf(failing).name(), Texts.MAX_NAME_LENGTH / 2);
         String suffix = "-" + operation + "-" + digest.substring(0, 8);
-        return named(Texts.kebab(design, Texts.NAME - suffix.length()) + suffix, title);
+        return withIdAndTitle(Texts.toKebabCase(design, Texts.MAX_NAME_LENGTH - suffix.length()) + suffix, title);
     }
 
     /** All steps, including those after the divergence. */
@@ -309,7 +309,7 @@ public record Counterexample(
         }
         return with(copy -> {
             copy.minimal = newMinimal;
-            copy.steps = steps(run);
+            copy.steps = stepsOf(run);
             copy.divergence = found;
             copy.end = null;
         });

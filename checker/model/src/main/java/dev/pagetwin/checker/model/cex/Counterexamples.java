@@ -13,7 +13,7 @@ import java.security.CodeSource;
 import java.util.regex.Pattern;
 
 /**
- * The entry point for reading and writing counterexample ({@code .cex}) files. {@link Parser} describes their format.
+ * The entry point for reading and writing counterexample ({@code .cex}) files. {@link CexParser} describes their format.
  * Reading also accepts an email that quotes or attaches such a file. This class also locates the <em>committed</em>
  * counterexamples, which are the files in the project's {@code counterexamples} directory.
  */
@@ -22,7 +22,7 @@ public final class Counterexamples {
     public static final String EXTENSION = ".cex";
 
     /** The size limit of a file. */
-    public static final int MAX_BYTES = Texts.BYTES;
+    public static final int MAX_BYTES = Texts.MAX_FILE_BYTES;
 
     /**
      * The first line of the other kind of counterexample, which lists system calls for a real kernel:
@@ -76,7 +76,7 @@ public final class Counterexamples {
 
     /** Returns the text of the file in its <em>canonical</em> form, with the standard spacing and wrapping. */
     public static String print(Counterexample cex) {
-        return Printer.print(cex);
+        return CexPrinter.print(cex);
     }
 
     /**
@@ -89,39 +89,39 @@ public final class Counterexamples {
         Counterexample cex = parseFileOrMail(file, bytes);
         // Printing pads the columns, so a file within the limit might be too long to save again. Refuse such a file. A
         // small file needs no trial print: it would fit even if each byte grew to a line of the maximum length.
-        boolean isSmallFile = bytes.length < Texts.BYTES / Texts.LINE;
+        boolean isSmallFile = bytes.length < Texts.MAX_FILE_BYTES / Texts.MAX_LINE_LENGTH;
         int canonicalBytes = isSmallFile ? 0 : toUtf8(cex).length;
-        if (canonicalBytes > Texts.BYTES) {
+        if (canonicalBytes > Texts.MAX_FILE_BYTES) {
             throw new CexException(
                     file,
                     /* line= */ 1,
                     /* column= */ 1,
                     canonicalBytes + " bytes in canonical form",
-                    "at most " + Texts.BYTES);
+                    "at most " + Texts.MAX_FILE_BYTES);
         }
         return cex;
     }
 
     /** Parses the input as a plain file. If that fails, looks for a counterexample in each part of it as an email. */
     private static Counterexample parseFileOrMail(String file, byte[] bytes) throws CexException {
-        Lines lines = Lines.of(file, bytes);
+        LineCursor lines = LineCursor.of(file, bytes);
         CexException failure;
         try {
-            return Parser.parse(lines);
+            return CexParser.parse(lines);
         } catch (CexException e) {
             failure = e;
         }
         // If nothing below parses either, one error must be reported. If the input starts like a plain file, which
         // isBare() tests, that is the error above. For an email it is the error of the first counterexample in it.
-        boolean isErrorChosen = lines.isBare();
+        boolean isErrorChosen = lines.startsLikePlainFile();
         for (String text : MimeDecoder.decode(file, bytes)) {
             // Find a counterexample in this part of the email, and remove its quote marks. Null if there is none.
-            Lines found = Unquoter.find(file, text);
+            LineCursor found = Unquoter.findCounterexample(file, text);
             if (found == null) {
                 continue;
             }
             try {
-                return Parser.parse(found);
+                return CexParser.parse(found);
             } catch (CexException e) {
                 if (!isErrorChosen) {
                     failure = e;
@@ -172,7 +172,7 @@ public final class Counterexamples {
      */
     public static CexFile read(String name, InputStream in) throws IOException, CexException {
         // Read one byte past the limit to detect oversized input.
-        byte[] bytes = in.readNBytes(Texts.BYTES + 1);
+        byte[] bytes = in.readNBytes(Texts.MAX_FILE_BYTES + 1);
         return new CexFile(name, new String(bytes, StandardCharsets.UTF_8), parse(name, bytes));
     }
 
@@ -183,8 +183,8 @@ public final class Counterexamples {
      */
     public static void save(Path file, Counterexample cex) throws IOException {
         byte[] bytes = toUtf8(cex);
-        if (bytes.length > Texts.BYTES) {
-            throw new IOException(file + " would have " + bytes.length + " bytes; at most " + Texts.BYTES);
+        if (bytes.length > Texts.MAX_FILE_BYTES) {
+            throw new IOException(file + " would have " + bytes.length + " bytes; at most " + Texts.MAX_FILE_BYTES);
         }
         AtomicFile.write(file, bytes);
     }

@@ -21,7 +21,7 @@ public final class DesignField {
      */
     public static String of(Design design) {
         String field =
-                Texts.kebab(DesignParameters.strip(design.name()), Texts.NAME) + DesignParameters.in(design.name());
+                Texts.toKebabCase(DesignParameters.withoutParameters(design.name()), Texts.MAX_NAME_LENGTH) + DesignParameters.parameterListOf(design.name());
         boolean isTaken = Designs.named(field) != null || suiteClass(field) != null && !SuiteDesigns.contains(design);
         return isTaken ? design.origin().resolveNameClash(field) : field;
     }
@@ -34,12 +34,12 @@ public final class DesignField {
     public static @Nullable Design resolve(String field) {
         Design builtIn = Designs.named(field);
         Class<? extends DesignHooks> hooks = suiteClass(field);
-        return builtIn != null || hooks == null ? builtIn : SuiteDesigns.load(hooks, DesignParameters.in(field));
+        return builtIn != null || hooks == null ? builtIn : SuiteDesigns.load(hooks, DesignParameters.parameterListOf(field));
     }
 
     private static @Nullable Class<? extends DesignHooks> suiteClass(String field) {
         for (Class<? extends DesignHooks> hooks : SuiteDesigns.CLASSES) {
-            if (Texts.kebab(hooks.getSimpleName(), Texts.NAME).equals(DesignParameters.strip(field))) {
+            if (Texts.toKebabCase(hooks.getSimpleName(), Texts.MAX_NAME_LENGTH).equals(DesignParameters.withoutParameters(field))) {
                 return hooks;
             }
         }
@@ -55,7 +55,7 @@ public final class DesignField {
     public static void requireSameParameters(Counterexample cex, Design design) {
         String given = of(design);
         boolean isBuiltIn = cex.bug() != null || Designs.named(cex.design()) != null;
-        boolean isSameClass = DesignParameters.strip(given).equals(DesignParameters.strip(cex.design()));
+        boolean isSameClass = DesignParameters.withoutParameters(given).equals(DesignParameters.withoutParameters(cex.design()));
         if (!isBuiltIn && isSameClass && !given.equals(cex.design())) {
             throw new BadInput(cex.id() + ": found the design " + given + ", expected the file's " + cex.design()
                     + "; give the same parameters, or edit the file's design line");

@@ -15,19 +15,19 @@ import java.util.List;
 final class DifferenceReader {
     private DifferenceReader() {}
 
-    static List<Difference> differences(Lines lines) throws CexException {
+    static List<Difference> readDifferences(LineCursor lines) throws CexException {
         List<Difference> differences = new ArrayList<>();
-        while (lines.at(" ")) {
-            differences.add(difference(lines.next("a difference")));
+        while (lines.nextStartsWith(" ")) {
+            differences.add(parseDifference(lines.next("a difference")));
         }
         return differences;
     }
 
-    private static Difference difference(Line line) throws CexException {
+    private static Difference parseDifference(Line line) throws CexException {
         List<Word> columns = line.columns();
-        String path = column(columns.get(0), "a place", Texts.PATH);
-        String spec = side(columns, 1, "spec", line);
-        String impl = side(columns, 2, "impl", line);
+        String path = parseColumn(columns.get(0), "a place", Texts.MAX_PATH_LENGTH);
+        String spec = parseLabelledValue(columns, 1, "spec", line);
+        String impl = parseLabelledValue(columns, 2, "impl", line);
         if (columns.size() > 3) {
             throw columns.get(3).unexpected("the end of the line");
         }
@@ -37,15 +37,15 @@ final class DifferenceReader {
     /**
      * Reads a column that begins with {@code side}, which is "spec" or "impl", and returns the value after that word.
      */
-    private static String side(List<Word> columns, int index, String side, Line line) throws CexException {
-        Word word = index < columns.size() ? columns.get(index) : line.end();
+    private static String parseLabelledValue(List<Word> columns, int index, String side, Line line) throws CexException {
+        Word word = index < columns.size() ? columns.get(index) : line.endOfLine();
         if (!word.text().startsWith(side + " ")) {
             throw word.unexpected("two spaces, " + side + " and a value");
         }
-        return column(word.from(side.length() + 1), "a value", Texts.SIDE);
+        return parseColumn(word.suffixFrom(side.length() + 1), "a value", Texts.MAX_DIFFERENCE_VALUE_LENGTH);
     }
 
-    private static String column(Word word, String expected, int longest) throws CexException {
+    private static String parseColumn(Word word, String expected, int longest) throws CexException {
         if (!Texts.isAscii(word.text())) {
             throw word.unexpected(expected + " in ASCII");
         }

@@ -15,11 +15,11 @@ public record Line(String file, String text, List<Piece> pieces) {
     /**
      * The part of the text that came from one physical line.
      *
-     * @param at the offset in the joined text at which it begins
-     * @param number the number of the physical line, from 1
-     * @param before how many characters precede it on that line
+     * @param offset the offset in the joined text at which it begins
+     * @param lineNumber the number of the physical line, from 1
+     * @param charactersBefore how many characters precede it on that line
      */
-    public record Piece(int at, int number, int before) {}
+    public record Piece(int offset, int lineNumber, int charactersBefore) {}
 
     /** An unexpected text at this offset. */
     CexException error(int at, String found, String expected) {
@@ -30,16 +30,16 @@ public record Line(String file, String text, List<Piece> pieces) {
     CexException error(int at, String problem) {
         Piece piece = pieces.get(0);
         for (Piece later : pieces) {
-            if (later.at() <= at) {
+            if (later.offset() <= at) {
                 piece = later;
             }
         }
-        int column = piece.before() + text.codePointCount(piece.at(), at) + 1;
-        return new CexException(file, piece.number(), column, problem);
+        int column = piece.charactersBefore() + text.codePointCount(piece.offset(), at) + 1;
+        return new CexException(file, piece.lineNumber(), column, problem);
     }
 
-    public Words words() {
-        return new Words(this);
+    public WordCursor words() {
+        return new WordCursor(this);
     }
 
     /** Splits at runs of two or more spaces, ignoring indentation. */
@@ -65,7 +65,7 @@ public record Line(String file, String text, List<Piece> pieces) {
     }
 
     /** The empty end-of-line token. */
-    Word end() {
+    Word endOfLine() {
         return new Word(this, text.length(), "");
     }
 }

@@ -22,7 +22,7 @@ public final class OldSteps {
     private OldSteps() {}
 
     /** The line of a step as this version writes it. */
-    public static Line updated(Line line) {
+    public static Line inCurrentSyntax(Line line) {
         Matcher old = WRITEBACK_FAILS.matcher(line.text());
         if (!old.find()) {
             return line;
@@ -31,7 +31,7 @@ public final class OldSteps {
         return new Line(line.file(), old.replaceFirst("reclaim.writeback$1tagalloc=" + failing), line.pieces());
     }
 
-    /** Corrects the step of an {@link #updated} line: the pages of the folio that have no tags make no allocation. */
+    /** Corrects the step of an {@link #inCurrentSyntax} line: the pages of the folio that have no tags make no allocation. */
     static Op withoutUntaggedPages(Op updated, Bounds bounds, List<Op> earlier) {
         Machine m = Machine.boot(bounds);
         for (Op op : earlier) {

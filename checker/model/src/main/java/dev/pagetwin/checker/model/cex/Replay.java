@@ -55,7 +55,7 @@ public final class Replay {
     public List<String> findings(CexFile file, Design buggy, Design reference) {
         Divergence recorded = file.counterexample().divergence();
         // A FailureIdentity recognises a failure. broken() lists the names of the violated properties.
-        FailureIdentity sameFailure = FailureIdentity.of(recorded).breaking(recorded.broken());
+        FailureIdentity sameFailure = FailureIdentity.of(recorded).withViolatedProperties(recorded.broken());
         return findings(file, buggy, reference, sameFailure);
     }
 
@@ -90,7 +90,7 @@ public final class Replay {
             return false;
         }
         // The file's text was sanitised and shortened. Do the same here, so that the two can be compared.
-        Divergence found = Texts.clean(raw);
+        Divergence found = Texts.sanitise(raw);
         Divergence recorded = cex.divergence();
         return found.failure() == recorded.failure()
                 && found.step() == recorded.step()
@@ -115,7 +115,7 @@ public final class Replay {
      */
     private static @Nullable End replayHarm(Counterexample cex, Design design, End recorded) {
         List<Op> ops = recorded.steps().stream().map(Step::op).toList();
-        return ops.isEmpty() ? End.of(cex, design) : End.of(cex, design, ops);
+        return ops.isEmpty() ? End.atFailingStep(cex, design) : End.afterFurtherSteps(cex, design, ops);
     }
 
     /**
@@ -147,7 +147,7 @@ public final class Replay {
             return;
         }
         // Sanitise and shorten the text, as was done for the file.
-        Divergence found = Texts.clean(raw);
+        Divergence found = Texts.sanitise(raw);
         Divergence expected = cex.divergence();
         reportIfDifferent(
                 prefix + "verdict",
@@ -198,7 +198,7 @@ public final class Replay {
         Divergence divergence = run.divergence();
         if (divergence != null) {
             findings.add("on " + reference.name() + ", which should agree, it "
-                    + Texts.clean(divergence).summary());
+                    + Texts.sanitise(divergence).summary());
         }
     }
 
@@ -217,7 +217,7 @@ public final class Replay {
         for (int i = 0; i < ops.size(); i++) {
             List<Op> rest = new ArrayList<>(ops);
             rest.remove(i);
-            End without = End.of(cex, design, rest);
+            End without = End.afterFurtherSteps(cex, design, rest);
             boolean doesSameHarm = without != null
                     && without.harm().property().equals(recorded.harm().property());
             if (doesSameHarm) {
@@ -238,7 +238,7 @@ public final class Replay {
             List<Op> rest = new ArrayList<>(cex.ops());
             rest.remove(i);
             Run withoutStep = runner.run(cex.bounds(), design, cex.compare(), rest);
-            boolean stillFails = failure.keeps(withoutStep.divergence());
+            boolean stillFails = failure.matches(withoutStep.divergence());
             if (stillFails) {
                 findings.add("step " + (i + 1) + " can be dropped");
             }

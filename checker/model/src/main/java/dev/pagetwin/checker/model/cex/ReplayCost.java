@@ -43,7 +43,7 @@ public final class ReplayCost {
     private ReplayCost() {}
 
     /** The number of state elements: PTEs, pages, swap slots, their tags and shmem pages. */
-    static long places(Bounds b) {
+    static long stateElements(Bounds b) {
         long ptes = (long) b.mms() * b.vas();
         // Each page and slot counts once for itself, and once for each of its tags.
         long pagesAndSlots = (long) (b.pages() + b.slots()) * (b.granules() + 1);
@@ -51,7 +51,7 @@ public final class ReplayCost {
     }
 
     /** The cost of one step and its comparison. */
-    static long step(Bounds b) {
+    static long costOfStep(Bounds b) {
         long pages = b.pages() + b.slots() + b.offsets();
         // A slot has tags only while a swap entry refers to it.
         long pagesWithTags = b.pages() + b.offsets() + Math.min(b.slots(), b.mms() * b.vas() + b.offsets());
@@ -59,62 +59,62 @@ public final class ReplayCost {
     }
 
     /** The cost of a {@link Replay}, in tag comparisons: two full runs, plus one per removed step. */
-    public static long replay(Counterexample cex) {
+    public static long costOfReplay(Counterexample cex) {
         long steps = cex.steps().size();
-        return step(cex.bounds()) * steps * (steps + 1);
+        return costOfStep(cex.bounds()) * steps * (steps + 1);
     }
 
     /** The number of state elements recorded to show every step. */
-    public static long recording(Counterexample cex) {
-        return places(cex.bounds()) * (cex.steps().size() + 1L);
+    public static long recordedElements(Counterexample cex) {
+        return stateElements(cex.bounds()) * (cex.steps().size() + 1L);
     }
 
     /** The cost of one state in a report, which has a row for each PTE, page and slot. */
-    private static long rows(Bounds b) {
-        return (long) b.mms() * b.vas() + b.pages() + b.slots() + places(b) / TAGS_PER_ROW;
+    private static long reportRowsPerState(Bounds b) {
+        return (long) b.mms() * b.vas() + b.pages() + b.slots() + stateElements(b) / TAGS_PER_ROW;
     }
 
     /** The number of final steps whose states a report shows. */
     public static int stepsWithStates(Counterexample cex) {
-        long statesThatFit = REPORT_ROWS / rows(cex.bounds());
+        long statesThatFit = REPORT_ROWS / reportRowsPerState(cex.bounds());
         return (int) Math.min(cex.steps().size(), Math.max(MIN_STATES, statesThatFit));
     }
 
     /** The number of operation and argument combinations. */
-    public static long operations(Bounds bounds) {
+    public static long operationCount(Bounds bounds) {
         return Ops.KINDS.stream().mapToLong(kind -> kind.count(bounds)).sum();
     }
 
     /** An error message if the replay would exceed {@link #MAX_REPLAY}, else null. */
     public static @Nullable String tooLongToReplay(Counterexample cex) {
-        return tooMuch(replay(cex), "comparisons in its replay", MAX_REPLAY, cex);
+        return messageIfOverLimit(costOfReplay(cex), "comparisons in its replay", MAX_REPLAY, cex);
     }
 
     /** Like {@link #tooLongToReplay}, for a single run on a design. */
     public static @Nullable String tooLongToRun(Counterexample cex) {
-        return tooMuch(step(cex.bounds()) * cex.steps().size(), "comparisons in its replay", MAX_REPLAY, cex);
+        return messageIfOverLimit(costOfStep(cex.bounds()) * cex.steps().size(), "comparisons in its replay", MAX_REPLAY, cex);
     }
 
     /** An error message if a trace of all states would exceed {@link #MAX_RECORDED}, else null. */
     public static @Nullable String tooLargeToExport(Counterexample cex) {
-        return tooMuch(recording(cex), "state elements to show", MAX_RECORDED, cex);
+        return messageIfOverLimit(recordedElements(cex), "state elements to show", MAX_RECORDED, cex);
     }
 
     /** An error message if a search would exceed {@link #MAX_OPERATIONS}, else null. */
     public static @Nullable String tooManyOperations(Counterexample cex) {
-        return tooMuch(operations(cex.bounds()), "operations to try", MAX_OPERATIONS, cex);
+        return messageIfOverLimit(operationCount(cex.bounds()), "operations to try", MAX_OPERATIONS, cex);
     }
 
-    private static @Nullable String tooMuch(long found, String unit, long max, Counterexample cex) {
+    private static @Nullable String messageIfOverLimit(long found, String unit, long max, Counterexample cex) {
         return found <= max
                 ? null
                 : "found " + found + " " + unit + " (steps " + cex.steps().size() + ", state elements "
-                        + places(cex.bounds()) + "), expected at most " + max;
+                        + stateElements(cex.bounds()) + "), expected at most " + max;
     }
 
     /** The shrinking budget: fewer trials for more expensive runs. */
-    public static ShrinkBudget shrinking(Bounds bounds, int steps) {
-        long trials = MAX_SHRINK / (step(bounds) * Math.max(1, steps));
+    public static ShrinkBudget shrinkBudget(Bounds bounds, int steps) {
+        long trials = MAX_SHRINK / (costOfStep(bounds) * Math.max(1, steps));
         return new ShrinkBudget(Math.max(1, Math.min(ShrinkBudget.DEFAULT.trials(), trials)));
     }
 }

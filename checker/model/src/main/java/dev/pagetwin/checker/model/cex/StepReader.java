@@ -25,28 +25,28 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * 1   mmap   mm=A va=v0 len=1 prot=rw mte=yes   = ok
  * </pre>
  *
- * <p>{@link Lines} and {@link Words} are cursors, whose {@code next()} takes the next line or word.
+ * <p>{@link LineCursor} and {@link WordCursor} are cursors, whose {@code next()} takes the next line or word.
  * {@code word.unexpected(expected)} makes an error at that word, which says what was found and what was expected.
- * {@link Printer#RULE} is the separator line {@code ---}, which ends the section.
+ * {@link CexPrinter#SECTION_SEPARATOR} is the separator line {@code ---}, which ends the section.
  */
 public final class StepReader {
     private static final List<String> OPERATION_NAMES =
             Ops.KINDS.stream().map(OpKind::name).toList();
 
     /** Every result that a step can have, by its text. */
-    private static final Map<String, Result> RESULTS = results();
+    private static final Map<String, Result> RESULTS = resultsByText();
 
     /** The sizes of the machine, which limit the values of arguments. */
     private final Bounds bounds;
 
     /** Caches the legal values of each argument on this machine. */
-    private final Map<OpKind.Arg, Choices> choicesByArg = new HashMap<>();
+    private final Map<OpKind.Arg, ArgumentValues> legalValuesByArg = new HashMap<>();
 
     StepReader(Bounds bounds) {
         this.bounds = bounds;
     }
 
-    private static Map<String, Result> results() {
+    private static Map<String, Result> resultsByText() {
         List<Result> results = new ArrayList<>(List.of(Result.OK));
         // A value is a single hexadecimal digit.
         for (int value = 0; value <= 0xf; value++) {
@@ -67,22 +67,22 @@ public final class StepReader {
      * Whether these steps could be printed and then parsed again. Each argument must be legal on the machine, and a
      * result that is a value must have one hexadecimal digit.
      */
-    static boolean reads(Bounds bounds, List<Step> steps) {
+    static boolean canBeReadBack(Bounds bounds, List<Step> steps) {
         StepReader reader = new StepReader(bounds);
         return steps.stream()
                 .allMatch(step -> RESULTS.containsKey(step.result().text()) && reader.isWithinBounds(step.op()));
     }
 
     private boolean isWithinBounds(Op op) {
-        return Ops.kindOf(op).args().stream().allMatch(arg -> choices(arg).has(arg.of(op)));
+        return Ops.kindOf(op).args().stream().allMatch(arg -> legalValuesOf(arg).isLegal(arg.of(op)));
     }
 
-    private Choices choices(OpKind.Arg arg) {
-        return choicesByArg.computeIfAbsent(arg, key -> new Choices(key, bounds));
+    private ArgumentValues legalValuesOf(OpKind.Arg arg) {
+        return legalValuesByArg.computeIfAbsent(arg, key -> new ArgumentValues(key, bounds));
     }
 
     /** Reads the lines of the description, and returns them without their "#". The first line must not be blank. */
-    List<String> description(Lines lines) throws CexException {
+    List<String> readDescription(LineCursor lines) throws CexException {
         List<String> description = new ArrayList<>();
         do {
             Line line = lines.next("a description");
@@ -92,32 +92,32 @@ public final class StepReader {
             // The text starts after "# ", or after a bare "#".
             int textStart = line.text().startsWith("# ") ? 2 : 1;
             // Treat the rest of the line as one word, so that an error can point at it.
-            Word text = new Word(line, /* at= */ 0, line.text()).from(textStart);
+            Word text = new Word(line, /* at= */ 0, line.text()).suffixFrom(textStart);
             if (description.isEmpty() && text.text().isBlank()) {
                 throw text.unexpected("a description");
             }
-            if (Texts.length(text.text()) > Texts.DESCRIPTION) {
+            if (Texts.length(text.text()) > Texts.MAX_DESCRIPTION_LENGTH) {
                 throw text.unexpected(
                         "a description of " + Texts.length(text.text()) + " characters",
-                        "at most " + Texts.DESCRIPTION);
+                        "at most " + Texts.MAX_DESCRIPTION_LENGTH);
             }
             description.add(text.text());
-        } while (lines.at("#"));
+        } while (lines.nextStartsWith("#"));
         return description;
     }
 
     /** Reads the steps, of which there must be at least one, and the separator after them. */
-    List<Step> steps(Lines lines) throws CexException {
+    List<Step> readSteps(LineCursor lines) throws CexException {
         List<Step> steps = new ArrayList<>();
         while (true) {
-            Line line = lines.next("step " + (steps.size() + 1) + " or " + Printer.RULE);
-            if (line.text().equals(Printer.RULE) && !steps.isEmpty()) {
+            Line line = lines.next("step " + (steps.size() + 1) + " or " + CexPrinter.SECTION_SEPARATOR);
+            if (line.text().equals(CexPrinter.SECTION_SEPARATOR) && !steps.isEmpty()) {
                 return steps;
             }
             // An older version of pagetwin may have written the step in another form. updated() rewrites such a line,
             // and leaves a current line as it is.
-            Line updated = OldSteps.updated(line);
-            Step step = step(updated, steps.size() + 1);
+            Line updated = OldSteps.inCurrentSyntax(line);
+            Step step = parseStep(updated, steps.size() + 1);
             boolean wasInOldForm = !updated.equals(line);
             if (wasInOldForm) {
                 // The rest of the conversion depends on the earlier steps, and so is done on the parsed operation.
@@ -129,26 +129,26 @@ public final class StepReader {
     }
 
     /** Parses the line of the step whose number must be {@code expected}. */
-    private Step step(Line line, int expected) throws CexException {
-        Words words = line.words();
+    private Step parseStep(Line line, int expected) throws CexException {
+        WordCursor words = line.words();
         Word number = words.next();
-        String orSeparator = expected == 1 ? "" : " or " + Printer.RULE;
-        boolean isIndented = number.at() > 0;
+        String orSeparator = expected == 1 ? "" : " or " + CexPrinter.SECTION_SEPARATOR;
+        boolean isIndented = number.offset() > 0;
         if (isIndented) {
             throw line.error(0, "a space", "step " + expected + orSeparator);
         }
         if (!number.is(String.valueOf(expected))) {
             throw number.unexpected("step " + expected + orSeparator);
         }
-        if (expected > Texts.STEPS) {
-            throw number.unexpected("at most " + Texts.STEPS + " steps");
+        if (expected > Texts.MAX_STEPS) {
+            throw number.unexpected("at most " + Texts.MAX_STEPS + " steps");
         }
         Op op = readOp(words);
         Word equals = words.next();
         if (!equals.is("=")) {
             throw equals.unexpected("= and the result");
         }
-        return new Step(op, result(words.phrase()));
+        return new Step(op, parseResult(words.restAsPhrase()));
     }
 
     /**
@@ -156,10 +156,10 @@ public final class StepReader {
      *
      * @throws CexException if the word names no operation
      */
-    public static OpKind kind(Word name) throws CexException {
+    public static OpKind parseOpKind(Word name) throws CexException {
         OpKind kind = Ops.named(name.text());
         if (kind == null) {
-            String suggestion = name.isEnd() ? null : Suggestion.of(name.text(), OPERATION_NAMES);
+            String suggestion = name.isEndOfLine() ? null : Suggestion.of(name.text(), OPERATION_NAMES);
             throw name.unexpected("an operation"
                     + (suggestion == null ? ", such as " + OPERATION_NAMES.get(0) : ": " + suggestion + "?"));
         }
@@ -167,22 +167,22 @@ public final class StepReader {
     }
 
     /** Reads the name of an operation, and then its arguments as {@code key=value} words. */
-    private Op readOp(Words words) throws CexException {
-        OpKind kind = kind(words.next());
+    private Op readOp(WordCursor words) throws CexException {
+        OpKind kind = parseOpKind(words.next());
         List<String> keys = kind.args().stream().map(OpKind.Arg::name).toList();
         List<@Nullable Object> values = new ArrayList<>();
         for (OpKind.Arg arg : kind.args()) {
             // An argument that has an implied (default) value may be left out.
-            boolean given = arg.implied() == null || words.hasKey(arg.name());
+            boolean given = arg.implied() == null || words.nextHasKey(arg.name());
             // words.value() takes the next word, checks that it has this argument's key, and returns the value.
-            values.add(given ? choices(arg).read(words.value(keys, values.size())) : arg.implied());
+            values.add(given ? legalValuesOf(arg).read(words.nextValue(keys, values.size())) : arg.implied());
         }
         Op op = kind.make(values);
         // An optional last argument describes another access that races with this step.
-        if (!words.hasKey(Raced.ARGUMENT)) {
+        if (!words.nextHasKey(Raced.ARGUMENT)) {
             return op;
         }
-        Word race = words.value(List.of(Raced.ARGUMENT), 0);
+        Word race = words.nextValue(List.of(Raced.ARGUMENT), 0);
         return new Raced(op, RaceReader.read(race, bounds));
     }
 
@@ -191,7 +191,7 @@ public final class StepReader {
      *
      * @throws CexException if the phrase is no result
      */
-    public static Result result(Word phrase) throws CexException {
+    public static Result parseResult(Word phrase) throws CexException {
         Result result = RESULTS.get(phrase.text());
         if (result == null) {
             throw phrase.unexpected("a result: ok, a hexadecimal digit, failed ERRNO or rejected reason");

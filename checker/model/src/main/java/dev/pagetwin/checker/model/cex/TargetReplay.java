@@ -17,12 +17,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * reads back and frees all memory. If all components are null, the test has passed.
  *
  * @param divergence the failure with its full text, which a file may have to cut; null if there is none
- * @param skipped why the steps do not test this design, or null if they do
+ * @param skipReason why the steps do not test this design, or null if they do
  * @param failure the steps up to the divergence as the design ran them; null if there is no failure
  */
 public record TargetReplay(
         @Nullable Divergence divergence,
-        @Nullable String skipped,
+        @Nullable String skipReason,
         @Nullable Counterexample failure) {
     /**
      * Runs the steps on the design, whichever design or seeded bug the file was recorded with.
@@ -47,7 +47,7 @@ public record TargetReplay(
         }
         Run failed = run.replayFailure(design);
         design.runEnded(/* passed= */ false);
-        ReferenceBug.ruleOut(bounds, design, failed.ops());
+        ReferenceBug.throwIfReferenceFailsToo(bounds, design, failed.ops());
         if (design.failsWithoutPatch(bounds, effectiveCompare, failed)) {
             return new TargetReplay(null, "the steps fail without the patch too", null);
         }
@@ -55,7 +55,7 @@ public record TargetReplay(
         return new TargetReplay(
                 failed.failure(),
                 null,
-                Counterexample.found(
+                Counterexample.ofFailingRun(
                         cex.id(),
                         cex.design(),
                         cex.preset(),
@@ -71,11 +71,11 @@ public record TargetReplay(
      * results. If they had others, for example because one was rejected, it never reached the recorded situation.
      */
     private static @Nullable String skipReasonOfPassingRun(Counterexample cex, LiveRun run) {
-        if (Counterexample.steps(run.recorded()).subList(0, cex.steps().size()).equals(cex.steps())) {
+        if (Counterexample.stepsOf(run.recorded()).subList(0, cex.steps().size()).equals(cex.steps())) {
             return null;
         }
         Bounds bounds = run.machine().bounds();
-        if (Counterexample.steps(Run.of(bounds, Designs.reference(), Compare.STATE, cex.ops()))
+        if (Counterexample.stepsOf(Run.of(bounds, Designs.reference(), Compare.STATE, cex.ops()))
                 .equals(cex.steps())) {
             return "the design's choices give the steps other results";
         }

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 
 /**
  * The rules for text in a counterexample file: length limits, allowed characters, the syntax of names, and wrapping.
- * {@link Parser} shows an example file. The parser, the printer and {@link Counterexample} share these rules, so that
+ * {@link CexParser} shows an example file. The parser, the printer and {@link Counterexample} share these rules, so that
  * whatever is printed can be parsed again.
  *
  * <p>A <em>field</em> is a line with a name and a value, such as the title. The <em>description</em> is a block of
@@ -22,48 +22,48 @@ import java.util.regex.Pattern;
  */
 public final class Texts {
     /** The longest line, in characters. */
-    static final int LINE = 400;
+    static final int MAX_LINE_LENGTH = 400;
 
     /** The number of characters before a field's value: the field's name, padded with spaces. */
-    static final int FIELD = 9;
+    static final int FIELD_NAME_WIDTH = 9;
 
     /**
      * The indentation of a difference's value when it has a line of its own. It is deeper than the difference's path,
-     * and less deep than {@link #FIELD}.
+     * and less deep than {@link #FIELD_NAME_WIDTH}.
      */
-    static final String COLUMN = "    ";
+    static final String COLUMN_INDENTATION = "    ";
 
     /**
      * The width at which text is wrapped. A line then still fits 80 columns with two quote marks of a mail in front.
      * Longer words are not split.
      */
-    static final int WIDTH = 78;
+    static final int WRAP_WIDTH = 78;
 
     /** The longest value of a field. */
-    static final int VALUE = LINE - FIELD;
+    static final int MAX_VALUE_LENGTH = MAX_LINE_LENGTH - FIELD_NAME_WIDTH;
 
     /**
-     * The longest description line, without its {@code "# "}. The limit is greater than {@link #WIDTH}, to leave room
+     * The longest description line, without its {@code "# "}. The limit is greater than {@link #WRAP_WIDTH}, to leave room
      * for a long word, which cannot be wrapped.
      */
-    static final int DESCRIPTION = 98;
+    static final int MAX_DESCRIPTION_LENGTH = 98;
 
     /**
-     * The longest path of a difference. The path and two values of {@link #SIDE} characters still fit in {@link #LINE}.
+     * The longest path of a difference. The path and two values of {@link #MAX_DIFFERENCE_VALUE_LENGTH} characters still fit in {@link #MAX_LINE_LENGTH}.
      */
-    static final int PATH = WIDTH - 2;
+    static final int MAX_PATH_LENGTH = WRAP_WIDTH - 2;
 
     /** The longest value of the specification or the implementation in a difference. */
-    static final int SIDE = 150;
+    static final int MAX_DIFFERENCE_VALUE_LENGTH = 150;
 
     /** The longest name of a counterexample, design, bug or preset. */
-    static final int NAME = 60;
+    static final int MAX_NAME_LENGTH = 60;
 
     /** The most steps in a file. */
-    public static final int STEPS = 50_000;
+    public static final int MAX_STEPS = 50_000;
 
     /** The largest file: 4 MB. */
-    public static final int BYTES = 1 << 22;
+    public static final int MAX_FILE_BYTES = 1 << 22;
 
     /** A name in kebab case, such as {@code tiny-swap}. */
     private static final Pattern KEBAB = Pattern.compile("[a-z0-9]+(?:-[a-z0-9]+)*");
@@ -81,24 +81,24 @@ public final class Texts {
 
     /** Whether this is a valid name: lower-case words and numbers, joined by hyphens. */
     static boolean isName(String text) {
-        return text.length() <= NAME && KEBAB.matcher(text).matches();
+        return text.length() <= MAX_NAME_LENGTH && KEBAB.matcher(text).matches();
     }
 
     /**
      * Whether this names a design. The name may contain a version, as in {@code linux-6.12}, and parameters may follow
      * it.
      */
-    static boolean isDesign(String text) {
+    static boolean isDesignName(String text) {
         // strip() returns the text without its parameters, and in() returns only the parameters.
-        String name = DesignParameters.strip(text);
+        String name = DesignParameters.withoutParameters(text);
         boolean hasParameters = !name.equals(text);
-        return name.length() <= NAME
+        return name.length() <= MAX_NAME_LENGTH
                 && VERSIONED.matcher(name).matches()
-                && (!hasParameters || DesignParameters.isList(DesignParameters.in(text)));
+                && (!hasParameters || DesignParameters.isList(DesignParameters.parameterListOf(text)));
     }
 
     /** Whether this can be the name of a checked property, such as {@code NoLostTags}. */
-    static boolean isProperty(String text) {
+    static boolean isPropertyName(String text) {
         return PROPERTY.matcher(text).matches();
     }
 
@@ -117,15 +117,15 @@ public final class Texts {
     }
 
     /** Whether this is valid free text. It must be visible and not empty, with no outer or double spaces. */
-    static boolean isText(String text, int longest) {
-        return isDescription(text, longest) && !text.isEmpty() && text.charAt(0) != ' ' && !text.contains("  ");
+    static boolean isFreeText(String text, int longest) {
+        return isDescriptionLine(text, longest) && !text.isEmpty() && text.charAt(0) != ' ' && !text.contains("  ");
     }
 
     /**
      * Whether this is a valid line of a description. It must have only visible characters, and no trailing space. It
      * may be empty or indented.
      */
-    static boolean isDescription(String text, int longest) {
+    static boolean isDescriptionLine(String text, int longest) {
         return length(text) <= longest && text.codePoints().allMatch(Texts::isVisible) && !text.endsWith(" ");
     }
 
@@ -134,7 +134,7 @@ public final class Texts {
      * separate the columns.
      */
     static boolean isColumn(String text, int longest) {
-        return isText(text, longest) && isAscii(text);
+        return isFreeText(text, longest) && isAscii(text);
     }
 
     static boolean isAscii(String text) {
@@ -142,7 +142,7 @@ public final class Texts {
     }
 
     /** Rewraps each paragraph of a description that has an overlong line. */
-    static List<String> description(List<String> lines) {
+    static List<String> rewrapDescription(List<String> lines) {
         List<String> description = new ArrayList<>();
         int start = 0;
         while (start < lines.size()) {
@@ -159,13 +159,13 @@ public final class Texts {
     }
 
     private static List<String> rewrappedIfTooWide(List<String> paragraph) {
-        int room = WIDTH - "# ".length();
+        int room = WRAP_WIDTH - "# ".length();
         if (paragraph.stream().allMatch(line -> length(line) <= room)) {
             return paragraph;
         }
         String words = String.join(" ", paragraph).strip().replaceAll(" +", " ");
         String indentation = " ".repeat(indentation(paragraph.get(0)));
-        return filled(indentation, words, room);
+        return wrap(indentation, words, room);
     }
 
     /** How many spaces a line begins with. */
@@ -182,7 +182,7 @@ public final class Texts {
      * Wraps a text into rows of at most {@code width} characters. The first row starts with the prefix, and the other
      * rows with as many spaces. Words are not split.
      */
-    static List<String> filled(String prefix, String text, int width) {
+    static List<String> wrap(String prefix, String text, int width) {
         List<String> rows = new ArrayList<>();
         StringBuilder row = new StringBuilder(prefix);
         int room = width - prefix.length();
@@ -212,15 +212,15 @@ public final class Texts {
     }
 
     /** Sanitises and truncates a divergence's text for the file format. */
-    public static Divergence clean(Divergence divergence) {
+    public static Divergence sanitise(Divergence divergence) {
         // A difference may list all memory tags of a page, of which only a few differ. Those few would be hard to find,
         // or be cut off, so the brief form of the difference is used instead.
         List<Difference> differences = divergence.differences().stream()
                 .map(difference -> difference.hidesAmongEqualTags() ? difference.brief() : difference)
                 .map(difference -> new Difference(
-                        cleanColumn(difference.path(), PATH),
-                        cleanColumn(difference.spec(), SIDE),
-                        cleanColumn(difference.impl(), SIDE)))
+                        sanitiseColumn(difference.path(), MAX_PATH_LENGTH),
+                        sanitiseColumn(difference.spec(), MAX_DIFFERENCE_VALUE_LENGTH),
+                        sanitiseColumn(difference.impl(), MAX_DIFFERENCE_VALUE_LENGTH)))
                 .toList();
         return new Divergence(divergence.failure(), divergence.step(), differences, List.copyOf(divergence.broken()));
     }
@@ -230,7 +230,7 @@ public final class Texts {
      * one space. A text that is too long is cut, and then ends with its full length and its hash, so that two different
      * texts still differ.
      */
-    private static String cleanColumn(String text, int longest) {
+    private static String sanitiseColumn(String text, int longest) {
         String ascii =
                 text.replaceAll("[^\\x20-\\x7e]", "?").replaceAll(" +", " ").strip();
         String whole = ascii.isEmpty() ? "empty" : ascii;
@@ -242,7 +242,7 @@ public final class Texts {
     }
 
     /** Whether this can be the name of a preset, a machine configuration such as {@code tag-storage+migration}. */
-    static boolean isPreset(String text) {
+    static boolean isPresetName(String text) {
         return isName(text.replace('+', '-'));
     }
 
@@ -250,7 +250,7 @@ public final class Texts {
      * Converts the name of a design, class or preset to kebab case, and cuts it to {@code longest} characters. Returns
      * "design" if nothing is left of the name.
      */
-    public static String kebab(String text, int longest) {
+    public static String toKebabCase(String text, int longest) {
         // Splits camel case, and turns each run of other characters into a hyphen: "TagPool_2" becomes "tag-pool-2".
         String words = text.replaceAll("(?<=[a-z0-9])(?=[A-Z])", "-")
                 .toLowerCase(Locale.ROOT)

@@ -22,7 +22,7 @@ final class Unquoter {
     /** Matches the first line; group 1 is the quote prefix of all lines. */
     private static final Pattern FIRST_LINE = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex ([0-9]+)(\\s.*)?");
 
-    private static final String INDENTATION = " ".repeat(Texts.FIELD);
+    private static final String INDENTATION = " ".repeat(Texts.FIELD_NAME_WIDTH);
 
     // The sections of a file. Each is numbered by how many "---" lines precede it.
     private static final int STEPS_SECTION = 1;
@@ -30,12 +30,12 @@ final class Unquoter {
     private static final int AFTER_FILE = 3;
 
     private final String quote;
-    private final List<Lines.Row> rows = new ArrayList<>();
+    private final List<LineCursor.Row> rows = new ArrayList<>();
 
     /** The current section, from 0 for the header. */
     private int section;
 
-    /** The index in {@link Fields#NAMES} of the field that should come next. */
+    /** The index in {@link FieldCursor#NAMES} of the field that should come next. */
     private int nextField;
 
     private int stepsSeen;
@@ -45,7 +45,7 @@ final class Unquoter {
     }
 
     /** The lines of the first counterexample in the text, or null. */
-    static @Nullable Lines find(String file, String text) {
+    static @Nullable LineCursor findCounterexample(String file, String text) {
         String[] rows = text.split("\r?\n", -1);
         for (int i = 0; i < rows.length; i++) {
             Matcher first = FIRST_LINE.matcher(rows[i]);
@@ -55,7 +55,7 @@ final class Unquoter {
                 for (int j = i; j < rows.length && hasMore; j++) {
                     hasMore = unquoter.consume(rows[j], j + 1);
                 }
-                return Lines.of(file, unquoter.rows);
+                return LineCursor.of(file, unquoter.rows);
             }
         }
         return null;
@@ -80,9 +80,9 @@ final class Unquoter {
         // A row's last number converts its columns to columns of the email, for error messages.
         rows.add(
                 prefix.isEmpty()
-                        ? new Lines.Row(text, number, from)
-                        : new Lines.Row(prefix + rest, number, from + text.length() - rest.length() - prefix.length()));
-        if (text.equals(Printer.RULE)) {
+                        ? new LineCursor.Row(text, number, from)
+                        : new LineCursor.Row(prefix + rest, number, from + text.length() - rest.length() - prefix.length()));
+        if (text.equals(CexPrinter.SECTION_SEPARATOR)) {
             section++;
         }
         return section < AFTER_FILE;
@@ -95,7 +95,7 @@ final class Unquoter {
             return "# ";
         }
         boolean startsColumnOfDifference = section == FOOTER_SECTION && rest.matches("(spec|impl) .*");
-        return startsColumnOfDifference ? Texts.COLUMN : INDENTATION;
+        return startsColumnOfDifference ? Texts.COLUMN_INDENTATION : INDENTATION;
     }
 
     /**
@@ -103,8 +103,8 @@ final class Unquoter {
      * a step or field, this also advances to the next step or field.
      */
     private boolean startsLogicalLine(String text) {
-        boolean isIndented = text.startsWith(section == FOOTER_SECTION ? "  " : Texts.COLUMN);
-        if (rows.isEmpty() || isIndented || text.equals(Printer.RULE)) {
+        boolean isIndented = text.startsWith(section == FOOTER_SECTION ? "  " : Texts.COLUMN_INDENTATION);
+        if (rows.isEmpty() || isIndented || text.equals(CexPrinter.SECTION_SEPARATOR)) {
             return true;
         }
         if (section == STEPS_SECTION) {
@@ -114,11 +114,11 @@ final class Unquoter {
             }
             return text.startsWith("#");
         }
-        boolean skipsOptionalHarm = nextField == Fields.NAMES.indexOf("harm") && text.startsWith("why ");
+        boolean skipsOptionalHarm = nextField == FieldCursor.NAMES.indexOf("harm") && text.startsWith("why ");
         if (skipsOptionalHarm) {
             nextField++;
         }
-        boolean isNextField = nextField < Fields.NAMES.size() && text.startsWith(Fields.NAMES.get(nextField) + " ");
+        boolean isNextField = nextField < FieldCursor.NAMES.size() && text.startsWith(FieldCursor.NAMES.get(nextField) + " ");
         if (isNextField) {
             nextField++;
         }

@@ -6,12 +6,12 @@ import java.util.Map;
 /**
  * A token of a {@link Line}, with its position for error messages. The empty token marks the end of the line.
  *
- * @param at the token's offset in the line's text
+ * @param offset the token's offset in the line's text
  */
-public record Word(Line line, int at, String text) {
+public record Word(Line line, int offset, String text) {
     private static final int MAX_QUOTED_LENGTH = 40;
 
-    public boolean isEnd() {
+    public boolean isEndOfLine() {
         return text.isEmpty();
     }
 
@@ -20,27 +20,27 @@ public record Word(Line line, int at, String text) {
     }
 
     /** The suffix from this offset. */
-    Word from(int offset) {
-        return new Word(line, at + offset, text.substring(offset));
+    Word suffixFrom(int offset) {
+        return new Word(line, offset + offset, text.substring(offset));
     }
 
     /** A parse error at this token. */
     public CexException unexpected(String expected) {
-        return line.error(at, found(), expected);
+        return line.error(offset, quoted(), expected);
     }
 
     /** A parse error with a custom description of this token. */
     public CexException unexpected(String found, String expected) {
-        return line.error(at, found, expected);
+        return line.error(offset, found, expected);
     }
 
     /** An error in a token that is well-formed. */
     public CexException mistake(String problem) {
-        return line.error(at, problem);
+        return line.error(offset, problem);
     }
 
     /** The token as quoted in errors. */
-    String found() {
+    String quoted() {
         if (text.isEmpty()) {
             return line.text().isEmpty() ? "an empty line" : "the end of the line";
         }
@@ -54,13 +54,13 @@ public record Word(Line line, int at, String text) {
         if (!keys.contains(key)) {
             throw unexpected(keys.isEmpty() ? "no argument" : "one of " + String.join("=, ", keys) + "=");
         }
-        if (values.put(key, from(key.length() + 1)) != null) {
+        if (values.put(key, suffixFrom(key.length() + 1)) != null) {
             throw unexpected("a second " + key + "=", "only one");
         }
     }
 
     /** Parses a decimal number in the inclusive range, without sign or leading zeros. */
-    public int number(int min, int max) throws CexException {
+    public int parseNumber(int min, int max) throws CexException {
         boolean digits = text.matches("0|[1-9][0-9]{0,8}");
         int value = digits ? Integer.parseInt(text) : -1;
         if (value < min || value > max) {

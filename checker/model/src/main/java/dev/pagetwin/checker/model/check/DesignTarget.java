@@ -68,7 +68,7 @@ public record DesignTarget(
         // Only the first broken property must be the same. A newer version of pagetwin may find that the same steps
         // break further properties.
         List<String> firstBroken = recorded.broken().stream().limit(1).toList();
-        boolean reproduces = new FailureIdentity(recorded.failure(), firstBroken).keeps(found);
+        boolean reproduces = new FailureIdentity(recorded.failure(), firstBroken).matches(found);
         if (!reproduces) {
             return shrinking.doesNotReproduce(found);
         }

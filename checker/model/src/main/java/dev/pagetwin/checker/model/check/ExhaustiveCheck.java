@@ -340,20 +340,20 @@ public record ExhaustiveCheck(
         if (presets.isEmpty()) {
             return wanted == null ? Presets.exhaustible() : List.of(Presets.get(wanted.preset()));
         }
-        return PresetSelection.of("--preset", presets);
+        return PresetSelection.expandNames("--preset", presets);
     }
 
     /** One search for each selected preset that applies to the design, and for each CPU model that matters to it. */
     private List<Question> questions() {
         List<Question> questions = new ArrayList<>();
-        List<Preset> applying = DesignPresets.applying(selectedPresets(), design);
+        List<Preset> applying = DesignPresets.supportedBy(selectedPresets(), design);
         List<Preset> toSearch = specOnly || wanted != null ? applying : DesignPresets.onEachCpu(applying, design);
         for (Preset preset : toSearch) {
             // Both variants take over the design's settings. forExhaustiveSearch() also changes the values that
             // programs store, so that all four bits of a tag are tested.
             Preset fitting = wanted == null
                     ? DesignPresets.forExhaustiveSearch(preset, design)
-                    : DesignPresets.fitting(preset, design);
+                    : DesignPresets.withProfileOfDesign(preset, design);
             // A question without a design searches the specification alone.
             Question question = Question.all(fitting, specOnly ? null : design, usesSymmetry())
                     .comparing(compare)

@@ -70,7 +70,7 @@ public final class Failures {
         }
         lines.add("");
         lines.addAll(FailureAdvice.relatedFiles(failure, design));
-        String sentence = FailureSentence.of(failure.withEnd(Counterexample.End.of(failure, design)));
+        String sentence = FailureSentence.of(failure.withEnd(Counterexample.End.atFailingStep(failure, design)));
         return ModelVerdicts.judge(new Diverged(file.name(), sentence))
                 .withSignature(file.counterexample().id() + ": " + divergence.words())
                 .withDetail(String.join("\n", lines))

@@ -68,7 +68,7 @@ public final class ImplementationBugs {
     public static RunResult unshrunk(UnshrunkFailure failure, RunContext context) {
         Run run = failure.run();
         String reason = String.valueOf(failure.getMessage());
-        Counterexample cex = Counterexample.found(
+        Counterexample cex = Counterexample.ofFailingRun(
                         PRESET,
                         DesignField.of(failure.design()),
                         PRESET,
@@ -78,7 +78,7 @@ public final class ImplementationBugs {
                         new Minimal(run.ops().size(), /* from= */ null, Minimal.Claim.UNFINISHED),
                         "seed " + context.seed())
                 .withDescription(List.of(reason), /* newWhy= */ "")
-                .namedBySteps();
+                .withIdFromSteps();
         Path file = context.out().resolve(cex.id() + Counterexamples.EXTENSION);
         List<String> lines = new ArrayList<>(List.of(
                 "The last of " + Phrases.count(run.ops().size(), "step") + ", which are not shrunk: "

@@ -171,7 +171,7 @@ public final class RandomCheck {
     }
 
     private RunResult runStages() {
-        List<Preset> selectedPresets = PresetSelection.of("--preset", settings.presets());
+        List<Preset> selectedPresets = PresetSelection.expandNames("--preset", settings.presets());
         // The schedule lists the runs of the search. Its first runs repeat the recorded steps of each seeded bug.
         RunSchedule schedule = new RunSchedule(design, compare, selectedPresets, SeededBugRun.committed());
         // Stage 1: the files.

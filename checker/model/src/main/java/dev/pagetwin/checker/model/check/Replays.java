@@ -148,7 +148,7 @@ public final class Replays {
         Design reference = Designs.reference();
         // The steps were not shrunk for the reference, so the counterexample does not claim to be the shortest.
         Minimal unshrunk = new Minimal(bug.run().ops().size(), /* from= */ null, Minimal.Claim.UNFINISHED);
-        Counterexample failure = Counterexample.found(
+        Counterexample failure = Counterexample.ofFailingRun(
                 cex.id(),
                 reference.name(),
                 cex.preset(),
@@ -193,7 +193,7 @@ public final class Replays {
         DesignField.requireSameParameters(file.counterexample(), design);
         TargetReplay result = TargetReplay.of(file.counterexample(), design, comparison);
         // The reason why the file does not apply to this design, or null if the file has run.
-        String skipped = result.skipped();
+        String skipped = result.skipReason();
         if (skipped != null) {
             return ModelVerdicts.judge(new Inapplicable(file.name(), skipped));
         }

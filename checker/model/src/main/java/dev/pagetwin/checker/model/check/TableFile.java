@@ -57,7 +57,7 @@ final class TableFile {
      * C files cannot be reused: their report says which lines ran, and a saved result does not record that.
      */
     private static @Nullable String digestOf(Design design) {
-        List<Path> pagetwin = ClassFiles.placesOf(Machine.class, Kernel.class, TableFile.class);
+        List<Path> pagetwin = ClassFiles.locationsOf(Machine.class, Kernel.class, TableFile.class);
         String loadedCode = design.origin().digest();
         if (loadedCode != null) {
             return Digest.of(loadedCode, ClassFiles.digest(pagetwin));

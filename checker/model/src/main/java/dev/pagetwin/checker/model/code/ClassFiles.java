@@ -35,7 +35,7 @@ public final class ClassFiles {
     }
 
     /** The jars or directories that hold these classes. */
-    public static List<Path> placesOf(Class<?>... classes) {
+    public static List<Path> locationsOf(Class<?>... classes) {
         Set<Path> entries = new LinkedHashSet<>();
         for (Class<?> type : classes) {
             CodeSource source = type.getProtectionDomain().getCodeSource();

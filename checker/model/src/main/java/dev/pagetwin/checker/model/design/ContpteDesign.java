@@ -27,7 +27,7 @@ import java.util.function.Function;
  */
 public record ContpteDesign(String name, Paths paths, List<Cpu> cpus) implements Design {
     /** contpte as merged: transparent to core mm. */
-    public static final ContpteDesign MERGED = on("mte-contpte", k -> new ContpteTables(k.geometry, k.frames, k.arch));
+    public static final ContpteDesign MERGED = withPageTables("mte-contpte", k -> new ContpteTables(k.geometry, k.frames, k.arch));
 
     /** contpte without the flush in a fold or an unfold, where the CPU allows that. */
     public static final ContpteDesign BBML3 = new ContpteDesign(
@@ -36,7 +36,7 @@ public record ContpteDesign(String name, Paths paths, List<Cpu> cpus) implements
             Cpu.ALL);
 
     /** Version 2 of the contpte patch series. */
-    public static final ContpteDesign V2 = on("contpte-v2", k -> new ContpteV2(k.geometry, k.frames, k.arch))
+    public static final ContpteDesign V2 = withPageTables("contpte-v2", k -> new ContpteV2(k.geometry, k.frames, k.arch))
             .with(Zap.class, k -> new Zap(k) {
                 @Override
                 protected long clear(int mm, @VpnNo int va, ZapReason reason) {
@@ -49,9 +49,9 @@ public record ContpteDesign(String name, Paths paths, List<Cpu> cpus) implements
 
     /** contpte without PTE batching in core mm: correct but slow. */
     public static final ContpteDesign PER_PAGE =
-            on("contpte-per-page", k -> new PerPageTables(k.geometry, k.frames, k.arch));
+            withPageTables("contpte-per-page", k -> new PerPageTables(k.geometry, k.frames, k.arch));
 
-    private static ContpteDesign on(String name, Function<Core, PageTables> tables) {
+    private static ContpteDesign withPageTables(String name, Function<Core, PageTables> tables) {
         return new ContpteDesign(name, Paths.REFERENCE.with(PageTables.class, tables), Cpu.STRICTEST);
     }
 

@@ -23,13 +23,13 @@ public final class DesignParameters {
     }
 
     /** A design's name without its parameters. */
-    public static String strip(String name) {
+    public static String withoutParameters(String name) {
         int start = name.indexOf('(');
         return start < 0 ? name : name.substring(0, start);
     }
 
     /** The parameters in a design's name, with their parentheses; empty if there are none. */
-    public static String in(String name) {
-        return name.substring(strip(name).length());
+    public static String parameterListOf(String name) {
+        return name.substring(withoutParameters(name).length());
     }
 }

@@ -39,7 +39,7 @@ public final class DesignPresets {
      * Returns the preset with the design's own settings for when tags are saved and zeroed. The reference
      * implementation supports every such setting, so its presets stay as they are.
      */
-    public static Preset fitting(Preset preset, Design design) {
+    public static Preset withProfileOfDesign(Preset preset, Design design) {
         // The "profile" holds those settings. design.profile() returns a profile as the design needs it.
         Bounds bounds = preset.bounds();
         return preset.withBounds(bounds.withProfile(design.profile(bounds.profile())));
@@ -50,7 +50,7 @@ public final class DesignPresets {
      *
      * @throws BadInput if none does
      */
-    public static List<Preset> applying(List<Preset> presets, Design design) {
+    public static List<Preset> supportedBy(List<Preset> presets, Design design) {
         List<Preset> applying =
                 presets.stream().filter(preset -> appliesTo(preset, design)).toList();
         if (applying.isEmpty()) {
@@ -68,8 +68,8 @@ public final class DesignPresets {
      */
     public static List<String> notes(List<Preset> presets, Design design) {
         List<String> notes = skipLines(presets, design);
-        long adaptedPresets = applying(presets, design).stream()
-                .filter(preset -> !fitting(preset, design).equals(preset))
+        long adaptedPresets = supportedBy(presets, design).stream()
+                .filter(preset -> !withProfileOfDesign(preset, design).equals(preset))
                 .count();
         // CPU models differ only for contpte. A preset "runs on any CPU" if it has contpte and has not chosen a model.
         // onEachCpu() repeats that preset for each model.
@@ -127,7 +127,7 @@ public final class DesignPresets {
      * </ol>
      */
     public static List<Preset> forRandomRuns(Preset preset, Design design) {
-        Preset fitting = fitting(preset, design);
+        Preset fitting = withProfileOfDesign(preset, design);
         if (design == Designs.reference() || !preset.isTiny() || preset.bounds().tags() == 1) {
             return List.of(fitting);
         }
@@ -182,7 +182,7 @@ public final class DesignPresets {
      * tag, and still has no more states than the preset.
      */
     public static Preset forExhaustiveSearch(Preset preset, Design design) {
-        Preset fitting = fitting(preset, design);
+        Preset fitting = withProfileOfDesign(preset, design);
         // The reference needs no variant. The variant exists only for a preset with two tag values and one granule.
         if (design == Designs.reference()
                 || preset.bounds().tags() != 2

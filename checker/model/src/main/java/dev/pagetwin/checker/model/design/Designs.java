@@ -50,7 +50,7 @@ public final class Designs {
     }
 
     /** The one-sentence description of a built-in design. */
-    public static String sentence(Design design) {
+    public static String descriptionOf(Design design) {
         return ENTRIES.get(ALL.indexOf(design)).description();
     }
 
@@ -60,7 +60,7 @@ public final class Designs {
     }
 
     /** How a design is judged by default: the reference must equal the specification, and any other must refine it. */
-    public static Compare compare(Design design) {
+    public static Compare defaultComparison(Design design) {
         return design == reference() ? Compare.STATE : Compare.REFINEMENT;
     }
 }

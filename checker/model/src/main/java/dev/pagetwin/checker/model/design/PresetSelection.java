@@ -23,7 +23,7 @@ public final class PresetSelection {
      * @param where the option or parameter, for the error message
      * @throws BadInput if there is none
      */
-    public static Preset one(String where, String name) {
+    public static Preset presetNamed(String where, String name) {
         Preset preset = Presets.named(name);
         if (preset != null) {
             return preset;
@@ -46,11 +46,11 @@ public final class PresetSelection {
      *
      * @throws BadInput if a name is unknown
      */
-    public static List<Preset> of(String where, List<String> names) {
+    public static List<Preset> expandNames(String where, List<String> names) {
         List<Preset> presets = new ArrayList<>();
         for (String name : names) {
             List<Preset> family = Presets.family(name);
-            presets.addAll(family.isEmpty() ? List.of(one(where, name)) : family);
+            presets.addAll(family.isEmpty() ? List.of(presetNamed(where, name)) : family);
         }
         return names.isEmpty()
                 ? Presets.forRandomTests()

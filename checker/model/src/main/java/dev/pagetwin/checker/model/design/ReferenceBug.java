@@ -29,7 +29,7 @@ public final class ReferenceBug extends RuntimeException {
      *
      * @throws ReferenceBug if they also fail without it
      */
-    public static void ruleOut(Bounds bounds, Design design, List<Op> ops) {
+    public static void throwIfReferenceFailsToo(Bounds bounds, Design design, List<Op> ops) {
         if (design == Designs.reference()) {
             return;
         }

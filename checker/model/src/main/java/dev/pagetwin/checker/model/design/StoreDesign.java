@@ -20,10 +20,10 @@ import java.util.function.Function;
 /**
  * Current arm64 MTE with an alternative store for saved tags.
  *
- * @param atUnmap whether it can also save tags at unmap time, where it must not sleep
+ * @param canSaveAtUnmap whether it can also save tags at unmap time, where it must not sleep
  * @param hooks creates the architecture hooks
  */
-public record StoreDesign(String name, boolean atUnmap, Function<Profile, ArchHooks> hooks) implements Design {
+public record StoreDesign(String name, boolean canSaveAtUnmap, Function<Profile, ArchHooks> hooks) implements Design {
     /** Keeps saved tags in a dedicated slab cache. */
     public static final Design SLAB = new StoreDesign(
             "mte-slab",
@@ -55,7 +55,7 @@ public record StoreDesign(String name, boolean atUnmap, Function<Profile, ArchHo
 
     @Override
     public Profile profile(Profile profile) {
-        return atUnmap && profile.save() == SaveAt.UNMAP
+        return canSaveAtUnmap && profile.save() == SaveAt.UNMAP
                 ? profile
                 : profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
     }

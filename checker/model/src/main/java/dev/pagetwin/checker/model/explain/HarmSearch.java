@@ -56,9 +56,9 @@ final class HarmSearch {
     }
 
     private @Nullable End search(Preset preset, Limit limit) {
-        boolean harmsAtOnce = End.of(cex, design, List.of()) != null;
+        boolean harmsAtOnce = End.afterFurtherSteps(cex, design, List.of()) != null;
         if (harmsAtOnce || !canContinue()) {
-            return End.of(cex, design);
+            return End.atFailingStep(cex, design);
         }
         List<Generator> generators = List.of(new Generator(focusedPreset(preset)), new Generator(preset));
         long steps = 0;
@@ -71,7 +71,7 @@ final class HarmSearch {
                 return shrink(ops, limit);
             }
         }
-        return End.of(cex, design);
+        return End.atFailingStep(cex, design);
     }
 
     /** Whether the implementation is still in a state from which further steps can be judged. */
@@ -119,10 +119,10 @@ final class HarmSearch {
                         ops,
                         FailureIdentity.of(harm),
                         this::runForShrinker,
-                        ReplayCost.shrinking(cex.bounds(), cex.steps().size() + ops.size())
-                                .or(limit.stop()))
+                        ReplayCost.shrinkBudget(cex.bounds(), cex.steps().size() + ops.size())
+                                .withStop(limit.stop()))
                 .run();
-        End end = End.of(cex, design, shrunk.ops());
+        End end = End.afterFurtherSteps(cex, design, shrunk.ops());
         if (end == null) {
             throw design.notRepeated();
         }
@@ -131,7 +131,7 @@ final class HarmSearch {
 
     /** Runs the continuation for the shrinker, reporting a user-visible effect as an invariant violation. */
     private Run runForShrinker(List<Op> ops) {
-        End end = End.of(cex, design, ops);
+        End end = End.afterFurtherSteps(cex, design, ops);
         if (end == null) {
             return new Run(ops, Collections.nCopies(ops.size(), Result.OK), /* divergence= */ null);
         }

@@ -140,12 +140,12 @@ public final class Hunt {
     public static Counterexample shortest(
             Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
         // This throws if the reference implementation fails the same steps.
-        ReferenceBug.ruleOut(preset.bounds(), design, ops);
+        ReferenceBug.throwIfReferenceFailsToo(preset.bounds(), design, ops);
         // The simplified run must still violate the seeded bug's property. That cannot be asked of a bug that is
         // compared by results alone, because that comparison checks no properties.
         List<String> mustBreak = bug != null && bug.compare() != Compare.RESULTS ? bug.mustBreak() : List.of();
         Counterexample draft = fromExhaustiveTrace(design, compare, preset, ops, mustBreak);
-        return bug == null ? draft.namedBySteps() : namedAfter(bug, draft);
+        return bug == null ? draft.withIdFromSteps() : namedAfter(bug, draft);
     }
 
     /** Simplifies and describes a trace of the exhaustive search, which must keep breaking {@code mustBreak}. */
@@ -167,7 +167,7 @@ public final class Hunt {
             run = plain(preset, design, compare, ops, mustBreak);
             minimal = new Minimal(ops.size(), /* from= */ null, Minimal.Claim.SHORTEST);
         }
-        Counterexample draft = Counterexample.found(
+        Counterexample draft = Counterexample.ofFailingRun(
                 UNNAMED,
                 DesignField.of(design),
                 presetName(preset),
@@ -176,7 +176,7 @@ public final class Hunt {
                 run,
                 minimal,
                 "exhaustive search");
-        End end = End.of(draft, design);
+        End end = End.atFailingStep(draft, design);
         return draft.withEnd(end).withDescription(DescriptionDraft.of(draft.steps(), end), NO_ROOT_CAUSE);
     }
 
@@ -191,7 +191,7 @@ public final class Hunt {
         boolean tookAllSteps = found.ops().size() == ops.size();
         // A replay that fails too early has not repeated the failure, and counts as no failure.
         Divergence divergence = requireFailure(tookAllSteps ? found.divergence() : null, design);
-        FailureIdentity identity = FailureIdentity.of(divergence).breaking(mustBreak);
+        FailureIdentity identity = FailureIdentity.of(divergence).withViolatedProperties(mustBreak);
         MinimisedRun simplified = minimiseWithinPreset(preset, design, compare, ops, identity, ops.size());
         // The exhaustive search has shown that no shorter run has the wanted failure. So a simplified run of another
         // length is discarded.
@@ -230,7 +230,7 @@ public final class Hunt {
                 /* steps= */ 0,
                 /* max= */ 0);
         FailureIdentity identity = FailureIdentity.of(found.divergence());
-        Predicate<RandomSearch.Found> isSameFailure = other -> identity.keeps(other.divergence()) && wanted.test(other);
+        Predicate<RandomSearch.Found> isSameFailure = other -> identity.matches(other.divergence()) && wanted.test(other);
         Limit budget =
                 Limit.ofSteps(STEPS_FOR_SHORTER_FAILURE / design.stepCost()).or(stop);
         RandomSearch.Found shorter =
@@ -271,10 +271,10 @@ public final class Hunt {
         Bounds bounds = preset.bounds();
         MinimisedRun minimised =
                 shrinker(design, compare, smaller, allowed, stop).minimise();
-        ReferenceBug.ruleOut(bounds, design, minimised.ops());
+        ReferenceBug.throwIfReferenceFailsToo(bounds, design, minimised.ops());
         Counterexample draft = draftOf(UNNAMED, DesignField.of(design), preset, compare, minimised, "random search")
                 .withMinimal(lengthClaim(minimised, found.ops().size()))
-                .namedBySteps();
+                .withIdFromSteps();
         // The harm search takes random steps. It is skipped for a large machine, where those steps would rarely touch
         // the failing page, and for a long run, because each attempt replays the whole run.
         boolean searchesHarm = !ModelSize.isLarge(bounds) && draft.steps().size() <= SizeShrinker.LONG_RUN;
@@ -323,15 +323,15 @@ public final class Hunt {
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
     public static Counterexample byHand(Design design, Compare compare, @Nullable String bug, Bounds bounds, Run run) {
-        ReferenceBug.ruleOut(bounds, design, run.ops());
+        ReferenceBug.throwIfReferenceFailsToo(bounds, design, run.ops());
         Minimal minimal = new Minimal(run.ops().size(), /* from= */ null, Minimal.Claim.BY_HAND);
-        Counterexample draft = Counterexample.found(
+        Counterexample draft = Counterexample.ofFailingRun(
                 UNNAMED, DesignField.of(design), "by-hand", bounds, compare, run, minimal, "pagetwin show --serve");
-        End end = End.of(draft, design);
+        End end = End.atFailingStep(draft, design);
         SeededBug seeded = bug == null ? null : SeededBugs.named(bug);
         String title = seeded == null ? draft.title() : seeded.title();
-        return draft.named(UNNAMED, title)
-                .namedBySteps()
+        return draft.withIdAndTitle(UNNAMED, title)
+                .withIdFromSteps()
                 .withBug(bug)
                 .withEnd(end)
                 .withDescription(DescriptionDraft.of(draft.steps(), end), NO_ROOT_CAUSE);
@@ -349,7 +349,7 @@ public final class Hunt {
         }
         // A counterexample records its length before shrinking. If it was shrunk before, keep that first length.
         Integer recordedLength = cex.minimal().from();
-        int originalLength = recordedLength == null ? minimised.from() : recordedLength;
+        int originalLength = recordedLength == null ? minimised.originalSteps() : recordedLength;
         return cex.withRun(minimised.run(), lengthClaim(minimised, originalLength));
     }
 
@@ -364,7 +364,7 @@ public final class Hunt {
                 ? List.of()
                 : old.steps().stream().map(Counterexample.Step::op).toList();
         // This is null if the old steps no longer lead to any harm.
-        End end = End.of(changed, design, oldStepsToHarm);
+        End end = End.afterFurtherSteps(changed, design, oldStepsToHarm);
         // Preset.MORE lists all optional groups of operations, and the empty set disables none of them.
         Preset withAllOperations =
                 new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.MORE, Set.of());
@@ -386,7 +386,7 @@ public final class Hunt {
         // Replay looks the bug up by id. A bug outside the catalogue is replayed on its design alone.
         boolean isInCatalogue = SeededBugs.named(bug.id()) != null;
         Counterexample linked = isInCatalogue ? draft.withBug(bug.id()) : draft;
-        return linked.named(bug.id(), bug.title());
+        return linked.withIdAndTitle(bug.id(), bug.title());
     }
 
     /**
@@ -397,7 +397,7 @@ public final class Hunt {
     private static String presetName(Preset preset) {
         String withoutSuffixes = preset.name().replaceFirst("@.*", "");
         return preset.features().isEmpty() || withoutSuffixes.length() > MAX_PRESET_NAME
-                ? Texts.kebab(preset.name(), MAX_PRESET_NAME)
+                ? Texts.toKebabCase(preset.name(), MAX_PRESET_NAME)
                 : withoutSuffixes;
     }
 
@@ -407,7 +407,7 @@ public final class Hunt {
      */
     private static MinimisedRun minimise(
             Bounds bounds, Design design, Compare compare, List<Op> ops, FailureIdentity identity, Stop stop) {
-        ShrinkBudget budget = ReplayCost.shrinking(bounds, ops.size()).or(stop);
+        ShrinkBudget budget = ReplayCost.shrinkBudget(bounds, ops.size()).withStop(stop);
         try {
             return Minimiser.minimise(bounds, ops, identity, list -> Run.of(bounds, design, compare, list), budget);
         } catch (NoFailureToShrink e) {
@@ -432,7 +432,7 @@ public final class Hunt {
                     ops,
                     identity,
                     candidate -> Run.of(bounds, design, compare, onlyEnabled.apply(candidate)),
-                    ReplayCost.shrinking(bounds, ops.size()),
+                    ReplayCost.shrinkBudget(bounds, ops.size()),
                     maxSteps);
         } catch (NoFailureToShrink e) {
             throw design.notRepeated();
@@ -442,8 +442,8 @@ public final class Hunt {
     /** A counterexample of the shrunk run, still without harm and description. {@code source} says how it was found. */
     private static Counterexample draftOf(
             String id, String design, Preset preset, Compare compare, MinimisedRun minimised, String source) {
-        Minimal minimal = lengthClaim(minimised, minimised.from());
-        return Counterexample.found(
+        Minimal minimal = lengthClaim(minimised, minimised.originalSteps());
+        return Counterexample.ofFailingRun(
                 id, design, presetName(preset), preset.bounds(), compare, minimised.run(), minimal, source);
     }
 
@@ -459,7 +459,7 @@ public final class Hunt {
      * ({@code ONE_MINIMAL}), or shrinking ran out of budget ({@code UNFINISHED}).
      */
     private static Minimal lengthClaim(MinimisedRun minimised, int lengthBefore) {
-        Minimal.Claim claim = minimised.exhausted() ? Minimal.Claim.UNFINISHED : Minimal.Claim.ONE_MINIMAL;
+        Minimal.Claim claim = minimised.ranOutOfBudget() ? Minimal.Claim.UNFINISHED : Minimal.Claim.ONE_MINIMAL;
         int steps = minimised.ops().size();
         // A run can grow, because the shrinker may replace a rare call by several steps of munmap or exit. In that case
         // the original length is left out.

@@ -52,7 +52,7 @@ public final class Proof {
                 Run.of(cex.bounds(), design, cex.compare(), cex.ops()).divergence();
         Divergence divergence = replayed == null ? cex.divergence() : replayed;
         this.identity = FailureIdentity.of(divergence)
-                .breaking(bug != null && bug.shownBy(divergence) ? bug.mustBreak() : List.of());
+                .withViolatedProperties(bug != null && bug.shownBy(divergence) ? bug.mustBreak() : List.of());
     }
 
     /** The search for a shorter run with the same failure. Unnecessary for a one-step counterexample. */
@@ -62,7 +62,7 @@ public final class Proof {
         boolean races = cex.ops().stream().anyMatch(Raced.class::isInstance);
         return Question.all(races ? preset() : preset().withoutRaces(), design, symmetry)
                 .comparing(cex.compare())
-                .onlyMatching(identity::keeps)
+                .onlyMatching(identity::matches)
                 .within(maxSteps);
     }
 

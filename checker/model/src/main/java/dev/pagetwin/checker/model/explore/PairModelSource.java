@@ -41,7 +41,7 @@ public record PairModelSource(
         DesignName wanted = design;
         Preset fitting = fits.bug() == null
                 ? DesignPresets.forExhaustiveSearch(named, fits.design())
-                : DesignPresets.fitting(named, fits.design());
+                : DesignPresets.withProfileOfDesign(named, fits.design());
         Question unbounded = new Question(
                 fitting,
                 wanted == null ? null : wanted.design(),

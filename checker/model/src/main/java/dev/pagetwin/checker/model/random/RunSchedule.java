@@ -185,7 +185,7 @@ public final class RunSchedule {
 
         this.design = design;
         this.compare = compare;
-        List<RunStart> freshStarts = DesignPresets.applying(presets, design).stream()
+        List<RunStart> freshStarts = DesignPresets.supportedBy(presets, design).stream()
                 .map(preset -> new RunStart(preset, /* ops= */ List.of(), variants.apply(preset)))
                 .toList();
         this.replayStarts = RunStart.ofSeededBugs(design, bugRuns, variants);
@@ -384,7 +384,7 @@ public final class RunSchedule {
                 ? size.preset()
                 : cpuChooser.onRandomCpu(size.preset(), RandomNumbers.of(~seed));
         // The run uses the design's own settings for when tags are saved and zeroed.
-        Preset fittedToDesign = DesignPresets.fitting(preset, design);
+        Preset fittedToDesign = DesignPresets.withProfileOfDesign(preset, design);
         return new PlannedRun(
                 PlannedRun.Origin.STRESS,
                 design,
@@ -411,7 +411,7 @@ public final class RunSchedule {
         if (isWrittenInC) {
             return STEPS_FOR_C;
         }
-        int presets = DesignPresets.applying(Presets.forRandomTests(), design).size();
+        int presets = DesignPresets.supportedBy(Presets.forRandomTests(), design).size();
         return design.hasOnlyHooks() ? Math.max(MIN_STEPS, STEPS_PER_PRESET * presets) : STEPS_FOR_CORE_MM;
     }
 

@@ -50,7 +50,7 @@ final class RunStart {
             if (design.skipReason(bugRun.preset().bounds()) != null) {
                 continue;
             }
-            Preset fitted = DesignPresets.fitting(bugRun.preset(), design);
+            Preset fitted = DesignPresets.withProfileOfDesign(bugRun.preset(), design);
             RunStart start = new RunStart(fitted, bugRun.ops(), variants.apply(bugRun.preset()));
             if (fitted.equals(bugRun.preset())) {
                 unchanged.add(start);

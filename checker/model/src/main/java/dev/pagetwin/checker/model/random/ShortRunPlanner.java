@@ -154,7 +154,7 @@ final class ShortRunPlanner {
     }
 
     private PlannedRun sweep(CleanFolioRun calls, long seed) {
-        Preset preset = DesignPresets.fitting(calls.preset(), design);
+        Preset preset = DesignPresets.withProfileOfDesign(calls.preset(), design);
         return new PlannedRun(
                 PlannedRun.Origin.SWEEP,
                 design,

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.model.cex.Printer;
+import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
@@ -36,7 +36,7 @@ public final class ExploreTable {
         explored.add(preset.name());
         finished.append(line(
                 preset.name(),
-                Printer.bounds(preset.bounds()),
+                CexPrinter.formatBounds(preset.bounds()),
                 row.outcome().distinct(),
                 row.outcome().transitions(),
                 row.depth(),

@@ -115,7 +115,7 @@ class FormatTest {
                 FailureClass.DIVERGENCE, 2, List.of(new Difference("device", "on", "off")), List.of("NoLostTags")));
         assertThat(cex.title()).isEqualTo("diverges at step 2: device: spec on, impl off (breaks NoLostTags)");
         assertThat(cex.bug()).isNull();
-        Counterexample described = cex.named("b", "B")
+        Counterexample described = cex.withIdAndTitle("b", "B")
                 .withDescription(List.of("Once."), "Because.")
                 .withBug("f")
                 .withSource("me")
@@ -134,10 +134,10 @@ class FormatTest {
     @Test
     void rejectsValuesThatTheFormatCannotHold() throws CexException {
         Counterexample cex = sample();
-        assertThatIllegalArgumentException().isThrownBy(() -> cex.named("Not a name", "t"));
-        assertThatIllegalArgumentException().isThrownBy(() -> cex.named("id", "two\nlines"));
-        assertThatIllegalArgumentException().isThrownBy(() -> cex.named("id", "t".repeat(392)));
-        assertThatIllegalArgumentException().isThrownBy(() -> cex.named("id", " t"));
+        assertThatIllegalArgumentException().isThrownBy(() -> cex.withIdAndTitle("Not a name", "t"));
+        assertThatIllegalArgumentException().isThrownBy(() -> cex.withIdAndTitle("id", "two\nlines"));
+        assertThatIllegalArgumentException().isThrownBy(() -> cex.withIdAndTitle("id", "t".repeat(392)));
+        assertThatIllegalArgumentException().isThrownBy(() -> cex.withIdAndTitle("id", " t"));
         assertThatIllegalArgumentException().isThrownBy(() -> cex.withDescription(List.of(), "why"));
         assertThatIllegalArgumentException().isThrownBy(() -> cex.withDescription(List.of("x".repeat(99)), "why"));
         assertThatIllegalArgumentException().isThrownBy(() -> cex.withBug("none"));
@@ -171,7 +171,7 @@ class FormatTest {
     private static Counterexample counterexampleOf(Divergence divergence) {
         Bounds bounds = new Bounds(1, 1, 1, 1, 1, 1, 1, Profile.DEFAULT);
         Run run = new Run(List.of(new Swapon(), new Swapoff()), List.of(Result.OK, Result.OK), divergence);
-        return Counterexample.found(
+        return Counterexample.ofFailingRun(
                 "a", "mte", "custom", bounds, Compare.STATE, run, new Minimal(2, null, Claim.SHORTEST), "a test");
     }
 

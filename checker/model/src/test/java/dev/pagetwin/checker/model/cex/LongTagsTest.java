@@ -21,23 +21,23 @@ class LongTagsTest {
         assertEquals(
                 "at step 3: page p0 should read tag a in granule 200, reads 0 (2 of 256 granules differ)", raw.words());
         assertTrue(raw.summary().endsWith("spec a in granule 200, impl 0 (2 of 256 granules differ)"));
-        Divergence stored = Texts.clean(raw);
+        Divergence stored = Texts.sanitise(raw);
         assertEquals(raw.tree(), stored.tree());
-        assertEquals(stored, Texts.clean(stored));
+        assertEquals(stored, Texts.sanitise(stored));
     }
 
     @Test
     void abbreviatesTruncatedValues() {
-        Divergence stored = Texts.clean(divergence("1".repeat(256), "0".repeat(256)));
+        Divergence stored = Texts.sanitise(divergence("1".repeat(256), "0".repeat(256)));
         assertTrue(stored.differences().get(0).spec().endsWith("(256 characters, 04451000)"));
         assertTrue(stored.words().contains("tag 1 in granule 0, reads 0"));
-        assertEquals(stored, Texts.clean(stored));
+        assertEquals(stored, Texts.sanitise(stored));
     }
 
     @Test
     void keepsShortValues() {
         assertEquals(
                 "at step 3: page p0 should read tag 0010, reads 0000",
-                Texts.clean(divergence("0010", "0000")).words());
+                Texts.sanitise(divergence("0010", "0000")).words());
     }
 }

@@ -45,7 +45,7 @@ class ReplayCostTest {
 
     @Test
     void acceptsExactlyTheMaximumNumberOfSteps() throws CexException {
-        assertThat(ReplayCost.step(TINY)).isEqualTo(20_282);
+        assertThat(ReplayCost.costOfStep(TINY)).isEqualTo(20_282);
         assertThat(ReplayCost.tooLongToReplay(cex(TINY, 1_215))).isNull();
         assertThat(ReplayCost.tooLongToReplay(cex(TINY, 1_216)))
                 .isEqualTo(
@@ -55,7 +55,7 @@ class ReplayCostTest {
     @Test
     void boundsTheCostOfATraceOfAllStates() throws CexException {
         Bounds wide = bounds(25, 1_000, 1);
-        assertThat(ReplayCost.places(wide)).isEqualTo(25_004);
+        assertThat(ReplayCost.stateElements(wide)).isEqualTo(25_004);
         assertThat(ReplayCost.tooLargeToExport(cex(wide, 158))).isNull();
         assertThat(ReplayCost.tooLargeToExport(cex(wide, 159)))
                 .isEqualTo(
@@ -65,19 +65,19 @@ class ReplayCostTest {
     @Test
     void theLargestMachineIsCountedWithoutOverflow() throws CexException {
         Bounds largest = new Bounds(26, Va.MAX, Pfn.MAX, SlotId.MAX, 4096, 16, 16, Profile.DEFAULT).withOffsets(1024);
-        Counterexample cex = cex(largest, Texts.STEPS);
+        Counterexample cex = cex(largest, Texts.MAX_STEPS);
         assertThat(ReplayCost.tooLongToRun(cex)).isNotNull();
         assertThat(ReplayCost.tooLongToReplay(cex))
                 .startsWith("found 1262728694068800000 ")
                 .endsWith("(steps 50000, state elements 570672128), expected at most 30000000000");
         assertThat(ReplayCost.tooLargeToExport(cex)).isNotNull();
         assertThat(ReplayCost.tooManyOperations(cex)).isNotNull();
-        assertThat(ReplayCost.shrinking(largest, Texts.STEPS)).isEqualTo(new ShrinkBudget(1));
+        assertThat(ReplayCost.shrinkBudget(largest, Texts.MAX_STEPS)).isEqualTo(new ShrinkBudget(1));
     }
 
     @Test
     void anOrdinaryRunGetsTheFullShrinkBudget() {
-        assertThat(ReplayCost.shrinking(TINY, 493)).isEqualTo(ShrinkBudget.DEFAULT);
-        assertThat(ReplayCost.shrinking(TINY, 494).trials()).isEqualTo(99_807);
+        assertThat(ReplayCost.shrinkBudget(TINY, 493)).isEqualTo(ShrinkBudget.DEFAULT);
+        assertThat(ReplayCost.shrinkBudget(TINY, 494).trials()).isEqualTo(99_807);
     }
 }

@@ -66,7 +66,7 @@ class ReplayTest {
 
     private static Counterexample counterexample(List<Op> ops) {
         Run run = run(BOUNDS, BUGGY, Compare.RESULTS, ops);
-        return Counterexample.found(
+        return Counterexample.ofFailingRun(
                 "good",
                 "toy",
                 "tiny",

@@ -79,7 +79,7 @@ public final class CompiledDesigns {
         Minimal unshrunk = new Minimal(run.ops().size(), null, Minimal.Claim.UNFINISHED);
         return run.divergence() == null
                 ? null
-                : Counterexample.found("test", "test", "test", bounds, compare, run, unshrunk, "a test");
+                : Counterexample.ofFailingRun("test", "test", "test", bounds, compare, run, unshrunk, "a test");
     }
 
     /** Takes steps that semicolons or line breaks separate, without the cleanup. */

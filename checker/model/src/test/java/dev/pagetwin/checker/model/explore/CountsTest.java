@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.explore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.model.cex.Printer;
+import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.design.AdiDesign;
 import dev.pagetwin.checker.model.design.ContpteDesign;
 import dev.pagetwin.checker.model.design.Designs;
@@ -92,7 +92,7 @@ class CountsTest {
         assertThat(rows)
                 .map(row -> row.preset() + " " + row.bounds())
                 .isEqualTo(Presets.modelChecked().stream()
-                        .map(preset -> preset.name() + " " + Printer.bounds(preset.bounds()))
+                        .map(preset -> preset.name() + " " + CexPrinter.formatBounds(preset.bounds()))
                         .toList());
         assertThat(rows).map(TableRow::result).containsOnly("exhausted");
     }

@@ -86,7 +86,7 @@ class KernelFilesTest {
         SourceDesign design = SourceDesign.of(new SourceDesign.Request(sources, tree, null));
         List<Preset> presets = Presets.forRandomTests().stream()
                 .filter(preset -> design.skipReason(preset.bounds()) == null)
-                .map(preset -> DesignPresets.fitting(preset, design))
+                .map(preset -> DesignPresets.withProfileOfDesign(preset, design))
                 .toList();
         assertThat(presets).isNotEmpty();
         for (Preset preset : presets) {

@@ -226,7 +226,7 @@ public final class LitmusDesigns {
     }
 
     private static TestResult reportUnshrunk(DesignFailure failure) {
-        Divergence divergence = Texts.clean(failure.run().divergence());
+        Divergence divergence = Texts.sanitise(failure.run().divergence());
         return ModelVerdicts.judge(new Diverged(failure.origin(), divergence.summary() + "; not shrunk"))
                 .withSignature(Failures.signature(divergence));
     }

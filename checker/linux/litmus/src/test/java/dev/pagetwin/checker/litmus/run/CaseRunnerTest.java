@@ -29,7 +29,7 @@ class CaseRunnerTest {
     }
 
     private static CaseResult run(Design design, String lines) {
-        return run(new CaseRunner(design, Designs.compare(design)), lines);
+        return run(new CaseRunner(design, Designs.defaultComparison(design)), lines);
     }
 
     private static CaseResult run(String lines) {

@@ -45,9 +45,9 @@ final class CommonCalls {
             Bulk.SetTags.class);
 
     private final Bounds bounds;
-    private final Simplicity simplicity;
+    private final SimplicityRanking simplicity;
 
-    CommonCalls(Bounds bounds, Simplicity simplicity) {
+    CommonCalls(Bounds bounds, SimplicityRanking simplicity) {
         this.bounds = bounds;
         this.simplicity = simplicity;
     }
@@ -66,7 +66,7 @@ final class CommonCalls {
      * Replaces one rare call, if the failure remains, and returns whether it did. The new run may have no more calls
      * than before, and at most {@code maxSteps} steps.
      */
-    boolean replaceOne(ShortestRun best, int maxSteps) {
+    boolean replaceOne(BestRun best, int maxSteps) {
         best.avoidRareCalls();
         List<Op> ops = best.ops();
         for (int step = ops.size() - 1; step >= 0 && best.isShort(); step--) {
@@ -81,10 +81,10 @@ final class CommonCalls {
      * Removes all steps of the rare call, and tries a munmap or exit in their place, from the position of the call's
      * last step back to its first.
      */
-    private boolean replace(ShortestRun best, int rareStep, int maxSteps) {
+    private boolean replace(BestRun best, int rareStep, int maxSteps) {
         List<Op> ops = best.ops();
         // For each step, the index of the first step of its call.
-        List<Integer> callStartOfStep = simplicity.calls(ops).firstSteps();
+        List<Integer> callStartOfStep = simplicity.groupIntoCalls(ops).firstSteps();
         Integer callStart = callStartOfStep.get(rareStep);
         List<Op> rest = new ArrayList<>();
         int lastPosition = 0;
@@ -96,10 +96,10 @@ final class CommonCalls {
             }
         }
         for (int position = lastPosition; position >= callStart; position--) {
-            for (List<Op> unmapping : unmappingCalls(rest.subList(0, position), Edit.ids(ops))) {
+            for (List<Op> unmapping : unmappingCalls(rest.subList(0, position), StepEdits.idsUsedBy(ops))) {
                 List<Op> candidate = new ArrayList<>(rest);
                 candidate.addAll(position, unmapping);
-                if (best.offerCommoner(candidate, maxSteps)) {
+                if (best.offerWithFewerRareCalls(candidate, maxSteps)) {
                     return true;
                 }
             }

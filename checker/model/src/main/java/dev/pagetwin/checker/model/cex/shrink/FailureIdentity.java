@@ -51,12 +51,12 @@ public record FailureIdentity(
     }
 
     /** This identity, for the failures that violate all of these properties. */
-    public FailureIdentity breaking(List<String> properties) {
+    public FailureIdentity withViolatedProperties(List<String> properties) {
         return new FailureIdentity(failure, properties, headline);
     }
 
     /** Whether the divergence matches; false for null. */
-    public boolean keeps(@Nullable Divergence divergence) {
+    public boolean matches(@Nullable Divergence divergence) {
         return divergence != null
                 && divergence.failure() == failure
                 && divergence.broken().containsAll(broken)

@@ -5,8 +5,8 @@ import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
 /**
- * Shrinks a failing run to one that is easier to read and has the same failure. Each {@link Pass} proposes edited runs,
- * and {@link ShortestRun} keeps those that still fail and have a smaller {@link Measure}.
+ * Shrinks a failing run to one that is easier to read and has the same failure. Each {@link ShrinkPass} proposes edited runs,
+ * and {@link BestRun} keeps those that still fail and have a smaller {@link RunComplexity}.
  *
  * <ol>
  *   <li>Run the cheap passes until none makes progress.
@@ -34,56 +34,56 @@ public final class Minimiser {
      */
     public static MinimisedRun minimise(
             Bounds bounds, List<Op> ops, FailureIdentity keep, Trial trial, ShrinkBudget budget, int maxSteps) {
-        Simplicity simplicity = new Simplicity(bounds);
-        ShortestRun best = new ShortestRun(ops, trial, keep, simplicity, budget);
-        Values values = new Values(simplicity);
-        Reorder reorder = new Reorder(simplicity);
-        InsertedSteps inserted = new InsertedSteps(bounds, simplicity);
-        List<Pass> cheap = List.of(
-                Drop::chunks,
-                Values::races,
-                Rename::byFirstUse,
-                Rename::pairs,
-                values::singleArguments,
-                values::everywhere,
-                reorder::run);
-        List<Pass> expensive = List.of(
-                Drop::ranges,
-                Drop::smallGroups,
-                values::argumentPairs,
-                Reorder::anywhere,
-                Rename::inRanges,
+        SimplicityRanking simplicity = new SimplicityRanking(bounds);
+        BestRun best = new BestRun(ops, trial, keep, simplicity, budget);
+        ArgumentPasses values = new ArgumentPasses(simplicity);
+        ReorderingPasses reorder = new ReorderingPasses(simplicity);
+        InsertionPass inserted = new InsertionPass(bounds, simplicity);
+        List<ShrinkPass> cheap = List.of(
+                RemovalPasses::removeChunks,
+                ArgumentPasses::simplifyRaces,
+                RenumberingPasses::renumberByFirstUse,
+                RenumberingPasses::mergeOrExchangeIds,
+                values::changeSingleArguments,
+                values::changeValueInAllSteps,
+                reorder::sortSteps);
+        List<ShrinkPass> expensive = List.of(
+                RemovalPasses::removeRanges,
+                RemovalPasses::removePairsAndTriples,
+                values::changeArgumentPairs,
+                ReorderingPasses::moveSingleSteps,
+                RenumberingPasses::mergeOrExchangeIdsInRanges,
                 inserted::run,
-                new CombinedEdits(values)::run);
+                new CombinedEditsPass(values)::run);
         CommonCalls common = new CommonCalls(bounds, simplicity);
         boolean madeProgress = true;
-        while (madeProgress && !best.exhausted()) {
+        while (madeProgress && !best.isOutOfBudget()) {
             madeProgress =
                     runEach(cheap, best) || runUntilProgress(expensive, best) || common.replaceOne(best, maxSteps);
         }
         // This comes last, because the way to a shorter run often leads through one of the same length that has a race.
-        List<Pass> untangling = List.of(reorder::wholeCalls, Reorder::anywhere, Rename::byFirstUse);
+        List<ShrinkPass> untangling = List.of(reorder::moveWholeCalls, ReorderingPasses::moveSingleSteps, RenumberingPasses::renumberByFirstUse);
         if (best.isShort()) {
-            best.avoidRaces();
+            best.avoidOverlappingCalls();
         }
-        boolean keepsUntangling = best.hasRace();
-        while (keepsUntangling && !best.exhausted()) {
-            keepsUntangling = runEach(untangling, best) || (best.hasRace() && inserted.run(best));
+        boolean keepsUntangling = best.hasOverlappingCalls();
+        while (keepsUntangling && !best.isOutOfBudget()) {
+            keepsUntangling = runEach(untangling, best) || (best.hasOverlappingCalls() && inserted.run(best));
         }
-        return new MinimisedRun(best.ops(), best.run(), best.trials(), ops.size(), best.exhausted());
+        return new MinimisedRun(best.ops(), best.run(), best.trials(), ops.size(), best.isOutOfBudget());
     }
 
     /** Runs all passes; returns whether any made progress. */
-    private static boolean runEach(List<Pass> passes, ShortestRun best) {
+    private static boolean runEach(List<ShrinkPass> passes, BestRun best) {
         boolean accepted = false;
-        for (Pass pass : passes) {
-            accepted |= !best.exhausted() && pass.run(best);
+        for (ShrinkPass pass : passes) {
+            accepted |= !best.isOutOfBudget() && pass.run(best);
         }
         return accepted;
     }
 
     /** Runs passes until one makes progress. */
-    private static boolean runUntilProgress(List<Pass> passes, ShortestRun best) {
-        return passes.stream().anyMatch(pass -> !best.exhausted() && pass.run(best));
+    private static boolean runUntilProgress(List<ShrinkPass> passes, BestRun best) {
+        return passes.stream().anyMatch(pass -> !best.isOutOfBudget() && pass.run(best));
     }
 }

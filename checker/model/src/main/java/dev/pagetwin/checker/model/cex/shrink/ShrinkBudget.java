@@ -25,7 +25,7 @@ public record ShrinkBudget(long trials, Stop stop) {
     }
 
     /** A copy with this cancellation signal. */
-    public ShrinkBudget or(Stop earlier) {
+    public ShrinkBudget withStop(Stop earlier) {
         return new ShrinkBudget(trials, earlier);
     }
 }

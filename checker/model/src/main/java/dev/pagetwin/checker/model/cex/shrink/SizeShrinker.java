@@ -145,7 +145,7 @@ public final class SizeShrinker {
                     wantedFailure,
                     trial,
                     // The minimiser stops at its own limit, or when the work is used up, or at an interrupt.
-                    ShrinkBudget.DEFAULT.or(() -> workLeft <= 0 || stop.shouldStop()));
+                    ShrinkBudget.DEFAULT.withStop(() -> workLeft <= 0 || stop.shouldStop()));
         } catch (NoFailureToShrink e) {
             throw design.notRepeated();
         }
@@ -156,7 +156,7 @@ public final class SizeShrinker {
      * another bug, and does not count.
      */
     private boolean isWanted(Bounds bounds, Run run) {
-        return wantedFailure.keeps(run.divergence()) && !design.failsWithoutPatch(bounds, compare, run);
+        return wantedFailure.matches(run.divergence()) && !design.failsWithoutPatch(bounds, compare, run);
     }
 
     /**
@@ -233,7 +233,7 @@ public final class SizeShrinker {
      */
     private void dropGroups(Function<SizedRun, int[]> grouping, int maxChunks) {
         int[] groupOfStep = grouping.apply(best);
-        int groups = StepGroupings.count(groupOfStep);
+        int groups = StepGroupings.countGroups(groupOfStep);
         for (int groupsPerChunk = (groups + 1) / 2;
                 groupsPerChunk >= 1 && groups / groupsPerChunk <= maxChunks;
                 groupsPerChunk /= 2) {
@@ -242,7 +242,7 @@ public final class SizeShrinker {
                 int start = end - groupsPerChunk;
                 if (offer(withoutGroups(groupOfStep, start, end))) {
                     groupOfStep = grouping.apply(best);
-                    groups = StepGroupings.count(groupOfStep);
+                    groups = StepGroupings.countGroups(groupOfStep);
                 }
                 // Go on below this chunk. After a removal there may be fewer groups than "start".
                 end = Math.min(start, groups);
@@ -301,8 +301,8 @@ public final class SizeShrinker {
         for (Class<? extends Id> type : List.of(MmId.class, Va.class, Pfn.class, SlotId.class)) {
             // Ids move in aligned groups, which keeps large folios whole.
             int group = type == MmId.class ? 1 : pagesPerFolio;
-            if (!offer(best.compacted(type, group))) {
-                offer(best.shifted(type, group));
+            if (!offer(best.withIdsCompacted(type, group))) {
+                offer(best.withIdsShiftedDown(type, group));
             }
         }
     }
@@ -318,7 +318,7 @@ public final class SizeShrinker {
         while (tried > tooLow && tried < valueInBestRun(dimension) && workLeft > 0) {
             Bounds lower = boundsWith(dimension, tried);
             // skipReason() is null if the design supports a machine with these bounds.
-            boolean isAccepted = lower != null && design.skipReason(lower) == null && offer(best.within(lower));
+            boolean isAccepted = lower != null && design.skipReason(lower) == null && offer(best.fittedTo(lower));
             if (!isAccepted) {
                 tooLow = tried;
             }
@@ -359,7 +359,7 @@ public final class SizeShrinker {
 
     /** The steps of a failing run without the rejected steps, if they still fail; otherwise all its steps. */
     private List<Op> withoutRejectedSteps(Bounds bounds, Run run) {
-        List<Op> effective = ShortestRun.withoutRejected(run);
+        List<Op> effective = BestRun.withoutRejected(run);
         Run stripped = effective.size() < run.ops().size() ? attempt(new SizedRun(bounds, effective)) : null;
         return stripped == null ? run.ops() : stripped.ops();
     }

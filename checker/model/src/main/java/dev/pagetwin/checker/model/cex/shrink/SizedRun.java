@@ -38,7 +38,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         List<Op> withoutRaces = ops.stream().map(Raced::without).toList();
         int last = ops.size() - 1;
         // Put the original last step back.
-        return new SizedRun(bounds, Edit.with(withoutRaces, last, ops.get(last)));
+        return new SizedRun(bounds, StepEdits.with(withoutRaces, last, ops.get(last)));
     }
 
     /**
@@ -46,7 +46,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
      * dropped if one of its arguments has no value left. If the new bounds have no large folios, a large-folio fault
      * becomes an ordinary fault on the folio's first page.
      */
-    SizedRun within(Bounds other) {
+    SizedRun fittedTo(Bounds other) {
         // Caches the domain of each argument on the new machine.
         Map<OpKind.Arg, List<@Nullable Object>> domains = new HashMap<>();
         List<Op> fitted = new ArrayList<>();
@@ -62,7 +62,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
                 hasValueForEachArgument &= nonNullValues > 0;
             }
             if (hasValueForEachArgument) {
-                Op clamped = Edit.map(op, (arg, old) -> {
+                Op clamped = StepEdits.mapArguments(op, (arg, old) -> {
                     Object moved = movedWithTagStorage(old, other);
                     List<@Nullable Object> domain = domains.computeIfAbsent(arg, key -> key.domain(other));
                     return clamp(moved, domain, arg);
@@ -117,7 +117,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
             }
         }
         int longest = room;
-        return Edit.map(
+        return StepEdits.mapArguments(
                 op, (arg, old) -> isLength(arg) && old instanceof Integer length && length > longest ? longest : old);
     }
 
@@ -137,7 +137,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
     SizedRun withFoliosAsPages() {
         int pagesPerFolio = 1 << bounds.order();
         int folioAlignmentMask = ~(pagesPerFolio - 1);
-        return renumbered(Va.class, index -> index & folioAlignmentMask).within(bounds.withOrder(0));
+        return renumbered(Va.class, index -> index & folioAlignmentMask).fittedTo(bounds.withOrder(0));
     }
 
     /**
@@ -149,22 +149,22 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         // cont() is the number of PTEs in a contpte block.
         Bounds smaller = bounds.withCont(bounds.cont() / 2).withOrder(order);
         List<Op> scaled = ops.stream()
-                .map(op -> Edit.map(op, (arg, old) -> halvedArgument(op, arg, old)))
+                .map(op -> StepEdits.mapArguments(op, (arg, old) -> halvedArgument(op, arg, old)))
                 .toList();
-        return new SizedRun(bounds, scaled).within(smaller);
+        return new SizedRun(bounds, scaled).fittedTo(smaller);
     }
 
     /** The value of one argument of a step, on the machine with halved blocks. */
     private @Nullable Object halvedArgument(Op op, OpKind.Arg arg, @Nullable Object value) {
         if (value instanceof Id id && (id instanceof Va || id instanceof Pfn || id instanceof SlotId)) {
-            return Rename.withIndex(id, halvedIndex(id.index()));
+            return RenumberingPasses.withIndex(id, halvedIndex(id.index()));
         }
         if (value instanceof Integer order && arg.name().equals("order")) {
             return Math.max(1, order - 1);
         }
         if (value instanceof Integer length && isLength(arg)) {
             // A length is halved by moving both ends of its range, which starts at the step's first address.
-            int start = Edit.ids(List.of(op)).stream()
+            int start = StepEdits.idsUsedBy(List.of(op)).stream()
                     .filter(Va.class::isInstance)
                     .mapToInt(Id::index)
                     .findFirst()
@@ -194,7 +194,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
      * Renumbers the ids of one type so that no gaps remain. They move in aligned groups, which keeps folios whole: with
      * groups of 2, the addresses 4, 5 and 11 become 0, 1 and 3.
      */
-    SizedRun compacted(Class<? extends Id> type, int groupSize) {
+    SizedRun withIdsCompacted(Class<? extends Id> type, int groupSize) {
         int[] usedGroups = indices(type)
                 .map(index -> index / groupSize)
                 .distinct()
@@ -211,22 +211,22 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
      * Moves all ids of one type down by the same multiple of {@code groupSize}. That keeps their distances and their
      * alignment.
      */
-    SizedRun shifted(Class<? extends Id> type, int groupSize) {
+    SizedRun withIdsShiftedDown(Class<? extends Id> type, int groupSize) {
         // The lowest index in use, rounded down to the start of its group.
         int lowest = indices(type).min().orElse(0) / groupSize * groupSize;
         return renumbered(type, index -> index - lowest);
     }
 
     private IntStream indices(Class<? extends Id> type) {
-        return Edit.ids(ops).stream().filter(type::isInstance).mapToInt(Id::index);
+        return StepEdits.idsUsedBy(ops).stream().filter(type::isInstance).mapToInt(Id::index);
     }
 
     private SizedRun renumbered(Class<? extends Id> type, IntUnaryOperator newIndex) {
         List<Op> renumbered = new ArrayList<>();
         for (Op op : ops) {
-            renumbered.add(Edit.map(op, (arg, old) -> {
+            renumbered.add(StepEdits.mapArguments(op, (arg, old) -> {
                 if (old instanceof Id id && type.isInstance(id)) {
-                    return Rename.withIndex(id, newIndex.applyAsInt(id.index()));
+                    return RenumberingPasses.withIndex(id, newIndex.applyAsInt(id.index()));
                 }
                 return old;
             }));

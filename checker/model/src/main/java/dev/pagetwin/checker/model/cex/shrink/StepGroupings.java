@@ -36,7 +36,7 @@ final class StepGroupings {
     private StepGroupings() {}
 
     /** The number of groups in the result of one of the other methods. */
-    static int count(int[] groupOfStep) {
+    static int countGroups(int[] groupOfStep) {
         return Arrays.stream(groupOfStep).max().orElse(0) + 1;
     }
 
@@ -75,7 +75,7 @@ final class StepGroupings {
      */
     static int[] byPage(SizedRun run) {
         int[] addressOfStep = byAddress(run);
-        int[] pageAtAddress = new int[count(addressOfStep)];
+        int[] pageAtAddress = new int[countGroups(addressOfStep)];
         int[] groupOfStep = new int[addressOfStep.length];
         int pages = 0;
         for (int i = 0; i < groupOfStep.length; i++) {
@@ -137,14 +137,14 @@ final class StepGroupings {
         int[] addressOfStep = byAddress(run);
         // The pattern of an address is its list of tag stores, with the address set to 0 so that lists can be compared.
         List<List<Op>> tagStoresOfAddress = Stream.<List<Op>>generate(ArrayList::new)
-                .limit(count(addressOfStep))
+                .limit(countGroups(addressOfStep))
                 .toList();
         for (int i = 0; i < addressOfStep.length; i++) {
             Op op = Raced.without(run.ops().get(i));
             if (op instanceof Stg || op instanceof TagRange || op instanceof TagHeap) {
                 tagStoresOfAddress
                         .get(addressOfStep[i])
-                        .add(Edit.map(op, (arg, old) -> old instanceof Va ? Va.of(0) : old));
+                        .add(StepEdits.mapArguments(op, (arg, old) -> old instanceof Va ? Va.of(0) : old));
             }
         }
         Bag<List<Op>> patternCounts = Bags.mutable.withAll(tagStoresOfAddress);

@@ -63,7 +63,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
             RunSchedule schedule = SCHEDULES.computeIfAbsent(
                     List.of(design, name.compare(), presets),
                     key -> new RunSchedule(
-                            design, name.compare(), PresetSelection.of("--preset", presets), SeededBugRun.committed()));
+                            design, name.compare(), PresetSelection.expandNames("--preset", presets), SeededBugRun.committed()));
             List<RunBatch.Tested> passed = new ArrayList<>();
             try {
                 for (RunBatch batch : batches) {

@@ -83,7 +83,7 @@ public final class ActivityRun {
         // machine.
         return Stream.of(pages, pages, async, pages.withOffsets(2), folio)
                 .filter(bounds -> design.skipReason(bounds) == null)
-                .map(bounds -> DesignPresets.fitting(
+                .map(bounds -> DesignPresets.withProfileOfDesign(
                         new Preset("whole-calls", "histories of whole calls", bounds, Preset.MORE, Set.of()), design))
                 .toList();
     }

@@ -59,7 +59,7 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
                         page.withPages(8).withSizes(1, 8, 8).withOrder(2))
                 .filter(bounds -> design.skipReason(bounds) == null)
                 .map(bounds -> new Preset("failing-saves", "each allocation of a save", bounds, Preset.MORE, Set.of()))
-                .map(preset -> new FailingSaves(DesignPresets.fitting(preset, design)))
+                .map(preset -> new FailingSaves(DesignPresets.withProfileOfDesign(preset, design)))
                 .toList();
     }
 

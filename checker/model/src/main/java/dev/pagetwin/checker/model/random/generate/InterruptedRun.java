@@ -141,7 +141,7 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         // Preset.MORE lists all optional groups of operations, and the empty set disables none of them.
         Preset withAllOperations = new Preset(name, "short interruptions", situation.bounds(), Preset.MORE, Set.of());
         // Apply the design's own settings for when tags are saved and zeroed.
-        Preset preset = DesignPresets.fitting(withAllOperations, design);
+        Preset preset = DesignPresets.withProfileOfDesign(withAllOperations, design);
         Activities activities = new Activities(preset.bounds());
         List<InterruptedRun> runs = new ArrayList<>();
         for (Start start : situation.starts(preset.bounds(), activities, historyLength)) {

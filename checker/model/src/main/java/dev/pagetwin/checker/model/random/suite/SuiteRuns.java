@@ -110,7 +110,7 @@ final class SuiteRuns {
             long runSeed = nextSeed();
             // The machine is drawn from the complement of the seed, to be independent of the script's draws.
             Bounds bounds = machine.apply(RandomNumbers.of(~runSeed));
-            Preset preset = DesignPresets.fitting(preset(name, bounds), design);
+            Preset preset = DesignPresets.withProfileOfDesign(preset(name, bounds), design);
             boolean mayDifferFromReference = SuiteDesigns.contains(design) || design == Mte2020Design.CACHED;
             Compare compare = mayDifferFromReference ? Compare.REFINEMENT : Compare.STATE;
             runs.add(new PlannedRun(PlannedRun.Origin.FRESH, design, compare, preset, MAX_STEPS, run -> {

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.model.cex.CexException;
-import dev.pagetwin.checker.model.cex.Choices;
+import dev.pagetwin.checker.model.cex.ArgumentValues;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
@@ -144,7 +144,7 @@ final class InferredBounds {
         Word given = settings.get(name);
         if (given != null) {
             // Parse the word as a number from 1 to max.
-            sizes.put(name, given.number(1, max));
+            sizes.put(name, given.parseNumber(1, max));
         }
     }
 
@@ -244,7 +244,7 @@ final class InferredBounds {
         }
         // The parser checks a value against bounds. The real bounds are not known yet, so use the largest.
         Bounds limits = arg.type() == SwapDeviceId.class ? WITH_ALL_DEVICES : LARGEST;
-        Object value = new Choices(arg, limits).readHandWritten(given);
+        Object value = new ArgumentValues(arg, limits).readHandWritten(given);
         if (value instanceof Id id) {
             return id.index();
         }

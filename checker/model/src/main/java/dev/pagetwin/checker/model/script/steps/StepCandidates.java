@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.model.cex.CexException;
-import dev.pagetwin.checker.model.cex.Choices;
+import dev.pagetwin.checker.model.cex.ArgumentValues;
 import dev.pagetwin.checker.model.cex.Line;
 import dev.pagetwin.checker.model.cex.RaceReader;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.cex.Word;
-import dev.pagetwin.checker.model.cex.Words;
+import dev.pagetwin.checker.model.cex.WordCursor;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -97,7 +97,7 @@ public final class StepCandidates {
                 values.addAll(defaults(arg, bounds));
             } else {
                 // The line gives the value, so parse it.
-                values.add(new Choices(arg, bounds).readHandWritten(given));
+                values.add(new ArgumentValues(arg, bounds).readHandWritten(given));
             }
             if (values.isEmpty()) {
                 throw new CexException(
@@ -122,7 +122,7 @@ public final class StepCandidates {
         // Treat the text as line 1 of a file without a name. A Line may be joined from several pieces, and has one
         // here.
         Line.Piece wholeLine = new Line.Piece(/* at= */ 0, /* number= */ 1, /* before= */ 0);
-        Words words = new Line("", Texts.printable(text), List.of(wholeLine)).words();
+        WordCursor words = new Line("", Texts.printable(text), List.of(wholeLine)).words();
         Word name = words.next();
         WrittenStep step = WrittenStep.parse(/* line= */ 1, name, words);
         // A line of a file may end with the result that it expects. That is not allowed here.

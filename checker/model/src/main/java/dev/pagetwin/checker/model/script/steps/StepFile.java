@@ -6,7 +6,7 @@ import dev.pagetwin.checker.model.cex.Line;
 import dev.pagetwin.checker.model.cex.OldSteps;
 import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.cex.Word;
-import dev.pagetwin.checker.model.cex.Words;
+import dev.pagetwin.checker.model.cex.WordCursor;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
@@ -81,16 +81,16 @@ public final class StepFile {
 
     /** @throws CexException if a line is malformed, a setting follows a step, or the file has no step or is too long */
     public static StepFile parse(String name, byte[] bytes) throws CexException {
-        if (bytes.length > Texts.BYTES) {
-            throw new CexException(name, 1, 1, "the file has more than " + Texts.BYTES + " bytes");
+        if (bytes.length > Texts.MAX_FILE_BYTES) {
+            throw new CexException(name, 1, 1, "the file has more than " + Texts.MAX_FILE_BYTES + " bytes");
         }
         StepSettings settings = new StepSettings(name);
         List<WrittenLine> steps = new ArrayList<>();
         for (Line line : readLines(name, bytes)) {
-            Words words = line.words();
+            WordCursor words = line.words();
             Word keyword = keyword(words);
             // A wrapped line has one piece for each line of the file. Errors name the first.
-            int number = line.pieces().get(0).number();
+            int number = line.pieces().get(0).lineNumber();
             if (keyword.is(Finish.WORD)) {
                 if (words.hasMore()) {
                     throw words.next().unexpected("nothing after " + Finish.WORD);
@@ -104,8 +104,8 @@ public final class StepFile {
                 throw keyword.unexpected("a step; settings come before the first step");
             }
         }
-        if (steps.isEmpty() || steps.size() > Texts.STEPS) {
-            throw new CexException(name, 1, 1, steps.size() + " steps", "1 to " + Texts.STEPS);
+        if (steps.isEmpty() || steps.size() > Texts.MAX_STEPS) {
+            throw new CexException(name, 1, 1, steps.size() + " steps", "1 to " + Texts.MAX_STEPS);
         }
         return new StepFile(name, settings, steps);
     }
@@ -135,7 +135,7 @@ public final class StepFile {
             }
         }
         // Accept the spellings of earlier versions.
-        return lines.stream().map(OldSteps::updated).toList();
+        return lines.stream().map(OldSteps::inCurrentSyntax).toList();
     }
 
     private static boolean isSetting(Line line) {
@@ -153,7 +153,7 @@ public final class StepFile {
     }
 
     /** The first word after the optional step number. */
-    private static Word keyword(Words words) {
+    private static Word keyword(WordCursor words) {
         Word first = words.next();
         return first.text().matches("[0-9]+") ? words.next() : first;
     }

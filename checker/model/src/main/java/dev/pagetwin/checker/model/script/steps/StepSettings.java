@@ -3,9 +3,9 @@ package dev.pagetwin.checker.model.script.steps;
 import dev.pagetwin.checker.model.cex.BoundsReader;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Line;
-import dev.pagetwin.checker.model.cex.Printer;
+import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.cex.Word;
-import dev.pagetwin.checker.model.cex.Words;
+import dev.pagetwin.checker.model.cex.WordCursor;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.op.swap.FlushSlot;
@@ -45,13 +45,13 @@ final class StepSettings {
     }
 
     /** Reads the words after one of the {@link #KEYWORDS}. */
-    void read(Word keyword, Words words) throws CexException {
+    void read(Word keyword, WordCursor words) throws CexException {
         do {
             Word word = words.next();
             if (keyword.is("profile")) {
-                word.assignTo(profile, BoundsReader.PROFILE);
+                word.assignTo(profile, BoundsReader.PROFILE_KEYS);
             } else if (word.text().contains("=")) {
-                word.assignTo(sizes, BoundsReader.SIZES);
+                word.assignTo(sizes, BoundsReader.SIZE_KEYS);
             } else if (preset != null) {
                 throw word.unexpected("only one preset");
             } else {
@@ -70,12 +70,12 @@ final class StepSettings {
         if (base == null) {
             InferredBounds.of(lines, sizes).forEach((name, size) -> defaults.put(name, size.toString()));
         } else {
-            defaults.putAll(parsePairs(Printer.bounds(base.bounds())));
+            defaults.putAll(parsePairs(CexPrinter.formatBounds(base.bounds())));
         }
         Profile baseProfile = base == null ? Profile.DEFAULT : base.bounds().profile();
-        defaults.putAll(parsePairs(Printer.profile(baseProfile)));
-        Profile parsed = BoundsReader.profile(completedLine(BoundsReader.PROFILE, profile, defaults));
-        Bounds bounds = BoundsReader.bounds(completedLine(BoundsReader.SIZES, sizes, defaults), parsed);
+        defaults.putAll(parsePairs(CexPrinter.formatProfile(baseProfile)));
+        Profile parsed = BoundsReader.readProfile(completedLine(BoundsReader.PROFILE_KEYS, profile, defaults));
+        Bounds bounds = BoundsReader.readBounds(completedLine(BoundsReader.SIZE_KEYS, sizes, defaults), parsed);
         requireConsistent(bounds, parsed);
         return bounds;
     }
@@ -124,7 +124,7 @@ final class StepSettings {
 
     /** The file's profile settings, as {@code key=value}, that {@code actual} does not match. */
     List<String> missingFrom(Profile actual) {
-        Map<String, String> values = parsePairs(Printer.profile(actual));
+        Map<String, String> values = parsePairs(CexPrinter.formatProfile(actual));
         values.put("cpu", actual.cpu().text());
         List<String> missing = new ArrayList<>();
         profile.forEach((key, given) -> {
@@ -149,15 +149,15 @@ final class StepSettings {
      * Builds a line with {@code key=value} for each key: the given value, or else the default. A given value keeps its
      * line and column in the file, so that the parser's errors point there.
      */
-    private Words completedLine(List<String> keys, Map<String, Word> given, Map<String, String> defaults) {
+    private WordCursor completedLine(List<String> keys, Map<String, Word> given, Map<String, String> defaults) {
         StringBuilder text = new StringBuilder();
         List<Line.Piece> pieces =
                 new ArrayList<>(List.of(new Line.Piece(/* at= */ 0, /* number= */ 1, /* before= */ 0)));
         for (String key : keys) {
             Word word = given.get(key);
             if (word != null) {
-                int lineNumber = word.line().pieces().get(0).number();
-                int keyColumn = word.at() - (key + "=").length();
+                int lineNumber = word.line().pieces().get(0).lineNumber();
+                int keyColumn = word.offset() - (key + "=").length();
                 pieces.add(new Line.Piece(text.length(), lineNumber, keyColumn));
             }
             String value = word == null ? defaults.get(key) : word.text();

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.cex.Printer;
+import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.script.page.AbstractPage;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -39,8 +39,8 @@ public final class Transcript {
         this.run = run;
         this.twin = run.twin();
         Bounds bounds = twin.machine().bounds();
-        text.append("bounds ").append(Printer.bounds(bounds)).append('\n');
-        text.append("profile ").append(Printer.profile(bounds.profile())).append('\n');
+        text.append("bounds ").append(CexPrinter.formatBounds(bounds)).append('\n');
+        text.append("profile ").append(CexPrinter.formatProfile(bounds.profile())).append('\n');
     }
 
     /** Records each step of a run that has just begun, until {@link #close} is called. */

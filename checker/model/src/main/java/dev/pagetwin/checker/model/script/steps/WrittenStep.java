@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.script.steps;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.StepReader;
 import dev.pagetwin.checker.model.cex.Word;
-import dev.pagetwin.checker.model.cex.Words;
+import dev.pagetwin.checker.model.cex.WordCursor;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.compound.Bulk;
@@ -34,12 +34,12 @@ record WrittenStep(
     private static final Set<String> REQUIRED = Set.of("tag", "data", "advice");
 
     /** Parses the words after the operation's name. */
-    static WrittenStep parse(int line, Word name, Words words) throws CexException {
+    static WrittenStep parse(int line, Word name, WordCursor words) throws CexException {
         OpKind kind = kind(name);
         List<String> keys = kind.args().stream().map(OpKind.Arg::name).toList();
         Map<String, Word> arguments = new HashMap<>();
         Word word = words.next();
-        while (!word.isEnd() && !word.is("=")) {
+        while (!word.isEndOfLine() && !word.is("=")) {
             word.assignTo(arguments, word.text().startsWith(Raced.ARGUMENT + "=") ? List.of(Raced.ARGUMENT) : keys);
             word = words.next();
         }
@@ -52,7 +52,7 @@ record WrittenStep(
         if (length != null && keys.contains("size")) {
             arguments.putIfAbsent("size", length);
         }
-        Result expected = word.isEnd() ? null : result(words.phrase());
+        Result expected = word.isEndOfLine() ? null : result(words.restAsPhrase());
         return new WrittenStep(line, kind, arguments, expected);
     }
 
@@ -73,7 +73,7 @@ record WrittenStep(
                     + Finish.WORD + "' completes the calls in progress");
         }
         try {
-            return StepReader.kind(name);
+            return StepReader.parseOpKind(name);
         } catch (CexException unknown) {
             throw name.mistake(unknown.problem()
                     + " (each line is one step of pagetwin list ops; a whole call belongs in a litmus test)");
@@ -84,6 +84,6 @@ record WrittenStep(
     private static Result result(Word phrase) throws CexException {
         return phrase.text().matches("1[0-5]")
                 ? new Result.Value(Integer.parseInt(phrase.text()))
-                : StepReader.result(phrase);
+                : StepReader.parseResult(phrase);
     }
 }

@@ -86,14 +86,14 @@ class CommonCallsTest {
         List<Op> longer = new ArrayList<>(committed);
         longer.add(0, new Munmap(MmId.of(0), Va.of(0), 1));
         Trial anyRunFails = ops -> new Run(ops, Collections.nCopies(ops.size(), Result.OK), COMMITTED.divergence());
-        ShortestRun best = new ShortestRun(
+        BestRun best = new BestRun(
                 endingInMadvFree(),
                 anyRunFails,
                 FailureIdentity.of(COMMITTED.divergence()),
-                new Simplicity(BOUNDS),
+                new SimplicityRanking(BOUNDS),
                 ShrinkBudget.DEFAULT);
-        assertThat(best.offerCommoner(longer, Integer.MAX_VALUE)).isFalse();
-        assertThat(best.offerCommoner(committed, Integer.MAX_VALUE)).isTrue();
+        assertThat(best.offerWithFewerRareCalls(longer, Integer.MAX_VALUE)).isFalse();
+        assertThat(best.offerWithFewerRareCalls(committed, Integer.MAX_VALUE)).isTrue();
     }
 
     @Test

@@ -23,24 +23,24 @@ class FailureIdentityTest {
 
     @Test
     void theFirstPropertyStaysTheFirst() {
-        assertThat(FailureIdentity.of(breaking(LOST, LEAK)).keeps(breaking(LOST)))
+        assertThat(FailureIdentity.of(breaking(LOST, LEAK)).matches(breaking(LOST)))
                 .isTrue();
-        assertThat(FailureIdentity.of(breaking(LOST, LEAK)).keeps(breaking(LEAK)))
+        assertThat(FailureIdentity.of(breaking(LOST, LEAK)).matches(breaking(LEAK)))
                 .isFalse();
-        assertThat(FailureIdentity.of(breaking(LEAK)).keeps(breaking(LOST, LEAK)))
+        assertThat(FailureIdentity.of(breaking(LEAK)).matches(breaking(LOST, LEAK)))
                 .isFalse();
     }
 
     @Test
     void aMereDifferenceDoesNotBecomeALeak() {
-        assertThat(FailureIdentity.of(breaking()).keeps(breaking(LEAK))).isFalse();
+        assertThat(FailureIdentity.of(breaking()).matches(breaking(LEAK))).isFalse();
     }
 
     @Test
     void aCrashKeepsTheTypeOfItsException() {
         FailureIdentity crash = FailureIdentity.of(throwing("IllegalStateException: slot 3"));
-        assertThat(crash.keeps(throwing("IllegalStateException: slot 0"))).isTrue();
-        assertThat(crash.keeps(throwing("NullPointerException"))).isFalse();
-        assertThat(crash.keeps(throwing("does not return from swapRestore"))).isFalse();
+        assertThat(crash.matches(throwing("IllegalStateException: slot 0"))).isTrue();
+        assertThat(crash.matches(throwing("NullPointerException"))).isFalse();
+        assertThat(crash.matches(throwing("does not return from swapRestore"))).isFalse();
     }
 }

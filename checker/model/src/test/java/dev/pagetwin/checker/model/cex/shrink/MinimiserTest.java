@@ -127,8 +127,8 @@ class MinimiserTest {
                     .as("seed " + seed)
                     .extracting(OpText::of)
                     .containsExactly(expected);
-            assertThat(minimised.from()).isEqualTo(ops.size());
-            assertThat(minimised.exhausted()).isFalse();
+            assertThat(minimised.originalSteps()).isEqualTo(ops.size());
+            assertThat(minimised.ranOutOfBudget()).isFalse();
             assertThat(minimised.run()).isEqualTo(testCase.toy.run(minimised.ops()));
         }
     }
@@ -143,7 +143,7 @@ class MinimiserTest {
                             .ops())
                     .hasSize(12);
             MinimisedRun crashing = testCase.minimise(testCase.failingRun(crash, seed), crash);
-            assertThat(crash.keeps(crashing.run().divergence())).isTrue();
+            assertThat(crash.matches(crashing.run().divergence())).isTrue();
             assertThat(crashing.ops())
                     .extracting(OpText::of)
                     .containsExactly(
@@ -193,9 +193,9 @@ class MinimiserTest {
             };
             MinimisedRun partial =
                     Minimiser.minimise(testCase.preset.bounds(), ops, DIVERGENCE, counted, new ShrinkBudget(trials));
-            assertThat(partial.exhausted()).isTrue();
+            assertThat(partial.ranOutOfBudget()).isTrue();
             assertThat(partial.trials()).isEqualTo(trials).isEqualTo(runs[0]);
-            assertThat(DIVERGENCE.keeps(testCase.toy.run(partial.ops()).divergence()))
+            assertThat(DIVERGENCE.matches(testCase.toy.run(partial.ops()).divergence()))
                     .isTrue();
             assertThat(partial.ops().size()).isBetween(12, 200);
         }

@@ -21,7 +21,7 @@ final class Walk {
         for (long next = seed * 100_000; ; next++) {
             List<Op> ops = random(preset, new Random(next), 200);
             Run run = trial.run(ops);
-            if (keep.keeps(run.divergence()) && run.ops().size() >= 60) {
+            if (keep.matches(run.divergence()) && run.ops().size() >= 60) {
                 return ops;
             }
         }

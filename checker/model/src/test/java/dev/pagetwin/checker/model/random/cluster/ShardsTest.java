@@ -85,7 +85,7 @@ class ShardsTest {
     /** A search on one thread, on three, and on a cluster. */
     private static List<RandomSearch> searches(Design design) {
         RunSchedule schedule =
-                new RunSchedule(design, Compare.STATE, PresetSelection.of("preset", PRESETS), SeededBugRun.committed());
+                new RunSchedule(design, Compare.STATE, PresetSelection.expandNames("preset", PRESETS), SeededBugRun.committed());
         BatchWorkers cluster =
                 new ClusterWorkers(new Copies(3), new DesignName(null, design.name(), List.of()), design, PRESETS);
         return Stream.of(BatchWorkers.threads(1), BatchWorkers.threads(3), cluster)

@@ -114,7 +114,7 @@ public final class Pages {
 
     /** A copy with another title, description and root cause. */
     public static Counterexample described(Counterexample cex, String title, List<String> description, String why) {
-        return cex.named(cex.id(), title).withDescription(description, why);
+        return cex.withIdAndTitle(cex.id(), title).withDescription(description, why);
     }
 
     /** An unshrunk run: at least this many random steps before swapoff may start, then on to the divergence. */
@@ -138,7 +138,7 @@ public final class Pages {
                 results.add(twin.result());
                 if (divergence != null) {
                     Run run = new Run(ops, results, divergence);
-                    return Counterexample.found(
+                    return Counterexample.ofFailingRun(
                                     "long-run",
                                     bug.design().name(),
                                     preset.name(),

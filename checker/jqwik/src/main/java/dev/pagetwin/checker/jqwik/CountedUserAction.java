@@ -8,12 +8,12 @@ import net.jqwik.api.state.Action;
 import net.jqwik.api.state.Transformer;
 
 /** An action that a user has added. It counts its runs, since jqwik says nothing of an action that it never picks. */
-abstract class OwnAction implements Action<Twin> {
+abstract class CountedUserAction implements Action<Twin> {
     private final String name;
     private final Action<Twin> action;
     private final AtomicLong runs = new AtomicLong();
 
-    private OwnAction(String name, Action<Twin> action) {
+    private CountedUserAction(String name, Action<Twin> action) {
         this.name = name;
         this.action = action;
     }
@@ -24,7 +24,7 @@ abstract class OwnAction implements Action<Twin> {
      *
      * @throws BadInput if the action is of neither kind
      */
-    static OwnAction of(String name, Action<Twin> action) {
+    static CountedUserAction of(String name, Action<Twin> action) {
         if (action instanceof Action.Dependent<Twin> dependent) {
             return new DependentAction(name, dependent);
         }
@@ -55,7 +55,7 @@ abstract class OwnAction implements Action<Twin> {
         return drawn;
     }
 
-    private static final class DependentAction extends OwnAction implements Action.Dependent<Twin> {
+    private static final class DependentAction extends CountedUserAction implements Action.Dependent<Twin> {
         private final Action.Dependent<Twin> dependent;
 
         DependentAction(String name, Action.Dependent<Twin> dependent) {
@@ -69,7 +69,7 @@ abstract class OwnAction implements Action<Twin> {
         }
     }
 
-    private static final class IndependentAction extends OwnAction implements Action.Independent<Twin> {
+    private static final class IndependentAction extends CountedUserAction implements Action.Independent<Twin> {
         private final Action.Independent<Twin> independent;
 
         IndependentAction(String name, Action.Independent<Twin> independent) {

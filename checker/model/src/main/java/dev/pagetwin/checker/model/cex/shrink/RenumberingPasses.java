@@ -18,16 +18,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Shrink passes that renumber ids: processes, addresses, frames, slots, file offsets and swap devices. Each is a
- * {@link Pass}, and returns whether one of its candidates was accepted. Renumbering can hide the failure, since the
+ * {@link ShrinkPass}, and returns whether one of its candidates was accepted. Renumbering can hide the failure, since the
  * first process is special and ranges must stay contiguous. So each candidate is run like any other edit.
  *
  * <p>To <em>merge</em> two ids is to replace every use of the first id with the second.
  */
-final class Rename {
-    private Rename() {}
+final class RenumberingPasses {
+    private RenumberingPasses() {}
 
     /** Renumbers ids by first use: all types together, then each separately. */
-    static boolean byFirstUse(ShortestRun best) {
+    static boolean renumberByFirstUse(BestRun best) {
         List<Class<? extends Id>> types =
                 List.of(MmId.class, Va.class, Pfn.class, SlotId.class, Offset.class, SwapDeviceId.class);
         boolean accepted = best.offer(renamed(best.ops(), Set.copyOf(types)));
@@ -40,7 +40,7 @@ final class Rename {
     private static List<Op> renamed(List<Op> ops, Set<Class<? extends Id>> types) {
         Map<Id, Id> newIds = new HashMap<>();
         Map<Class<?>, Integer> used = new HashMap<>();
-        for (Id id : Edit.ids(ops)) {
+        for (Id id : StepEdits.idsUsedBy(ops)) {
             if (types.contains(id.getClass())) {
                 int index = used.getOrDefault(id.getClass(), 0);
                 used.put(id.getClass(), index + 1);
@@ -48,7 +48,7 @@ final class Rename {
             }
         }
         return ops.stream()
-                .map(op -> Edit.map(op, (arg, old) -> newValue(newIds, old)))
+                .map(op -> StepEdits.mapArguments(op, (arg, old) -> newValue(newIds, old)))
                 .toList();
     }
 
@@ -74,16 +74,16 @@ final class Rename {
     }
 
     /** Merges or exchanges two ids throughout the trace. */
-    static boolean pairs(ShortestRun best) {
+    static boolean mergeOrExchangeIds(BestRun best) {
         boolean accepted = false;
-        for (Id from : Edit.ids(best.ops())) {
-            if (best.exhausted()) {
+        for (Id from : StepEdits.idsUsedBy(best.ops())) {
+            if (best.isOutOfBudget()) {
                 break;
             }
-            for (Id to : lowerIds(from, Edit.ids(best.ops()))) {
-                if (!best.exhausted()) {
-                    accepted |= best.offer(Edit.merged(best.ops(), from, to));
-                    accepted |= best.offer(Edit.swapped(best.ops(), from, to));
+            for (Id to : lowerIds(from, StepEdits.idsUsedBy(best.ops()))) {
+                if (!best.isOutOfBudget()) {
+                    accepted |= best.offer(StepEdits.withIdReplaced(best.ops(), from, to));
+                    accepted |= best.offer(StepEdits.withIdsExchanged(best.ops(), from, to));
                 }
             }
         }
@@ -93,14 +93,14 @@ final class Rename {
     /**
      * Merges or exchanges two ids in only a range of steps. For example, it may not matter which process runs a step.
      */
-    static boolean inRanges(ShortestRun best) {
+    static boolean mergeOrExchangeIdsInRanges(BestRun best) {
         boolean accepted = false;
         for (int start = 0; start < best.size() && best.isShort(); start++) {
             for (int end = start + 1; end <= best.size(); end++) {
-                for (Id from : Edit.ids(best.ops())) {
-                    for (Id to : lowerIds(from, Edit.ids(best.ops()))) {
-                        accepted |= inRange(best, start, end, ops -> Edit.merged(ops, from, to));
-                        accepted |= inRange(best, start, end, ops -> Edit.swapped(ops, from, to));
+                for (Id from : StepEdits.idsUsedBy(best.ops())) {
+                    for (Id to : lowerIds(from, StepEdits.idsUsedBy(best.ops()))) {
+                        accepted |= offerWithRangeChanged(best, start, end, ops -> StepEdits.withIdReplaced(ops, from, to));
+                        accepted |= offerWithRangeChanged(best, start, end, ops -> StepEdits.withIdsExchanged(ops, from, to));
                     }
                 }
             }
@@ -109,8 +109,8 @@ final class Rename {
     }
 
     /** Offers the best run with the change applied to its steps from {@code start} up to {@code end}. */
-    private static boolean inRange(ShortestRun best, int start, int end, UnaryOperator<List<Op>> change) {
-        if (end > best.size() || best.exhausted()) {
+    private static boolean offerWithRangeChanged(BestRun best, int start, int end, UnaryOperator<List<Op>> change) {
+        if (end > best.size() || best.isOutOfBudget()) {
             return false;
         }
         List<Op> ops = new ArrayList<>(best.ops().subList(0, start));

@@ -31,7 +31,7 @@ import org.junit.platform.commons.support.ReflectionSupport;
  * {@link RunsLitmusTests}. This class asks each contract of the project for its directory, and looks for files that
  * none of these directories covers.
  */
-final class UnrunFiles {
+final class UnusedTestFileFinder {
     /** The names of the classes that Surefire runs by default. Gradle runs a class of any name. */
     private static final Pattern RUN_BY_MAVEN = Pattern.compile("Test.*|.*(Test|Tests|TestCase)");
 
@@ -47,7 +47,7 @@ final class UnrunFiles {
         }
     }
 
-    private UnrunFiles() {}
+    private UnusedTestFileFinder() {}
 
     /**
      * One line for each kind of file that nothing runs.
@@ -55,7 +55,7 @@ final class UnrunFiles {
      * @param test a test class of the project. The other test classes are in the same directory or jar
      * @param ranHere the test instances that have run in this JVM
      */
-    static List<String> of(Path project, Class<?> test, Collection<Object> ranHere) {
+    static List<String> findProblems(Path project, Class<?> test, Collection<Object> ranHere) {
         List<@Nullable Object> contracts = new ArrayList<>(ranHere);
         for (Class<?> type : ReflectionSupport.findAllClassesInClasspathRoot(
                 rootOf(test), type -> TestMethods.isContract(type) && mayRunElsewhere(type), name -> true)) {

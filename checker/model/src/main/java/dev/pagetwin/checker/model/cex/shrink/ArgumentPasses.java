@@ -15,40 +15,40 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Shrink passes that change the values of arguments. Each is a {@link Pass}: it offers edited runs to the
- * {@link ShortestRun}, and returns whether any run was accepted. {@link Simplicity} ranks the values, from 0 for the
+ * Shrink passes that change the values of arguments. Each is a {@link ShrinkPass}: it offers edited runs to the
+ * {@link BestRun}, and returns whether any run was accepted. {@link SimplicityRanking} ranks the values, from 0 for the
  * simplest.
  *
- * <p>An accepted candidate replaces the best run in the middle of a pass. So the loops ask {@link #has} whether the
+ * <p>An accepted candidate replaces the best run in the middle of a pass. So the loops ask {@link #stepHasArgument} whether the
  * step at an index still has the argument that they are changing.
  */
-final class Values {
+final class ArgumentPasses {
     /**
      * How many of an argument's simplest values are tried. Two more values are always tried: the value at half the
      * current rank, and the value at the next lower rank.
      */
     private static final int SIMPLEST_VALUES_TRIED = 16;
 
-    private final Simplicity simplicity;
+    private final SimplicityRanking simplicity;
 
-    Values(Simplicity simplicity) {
+    ArgumentPasses(SimplicityRanking simplicity) {
         this.simplicity = simplicity;
     }
 
     /** The arguments of the operation at an index; empty if out of range. */
-    static List<OpKind.Arg> args(ShortestRun best, int index) {
+    static List<OpKind.Arg> argumentsOfStep(BestRun best, int index) {
         return index < best.size() ? Ops.kindOf(best.ops().get(index)).args() : List.of();
     }
 
     /** Whether the operation at an index still has this argument; the trace may have changed. */
-    static boolean has(ShortestRun best, int index, OpKind.Arg arg) {
-        return args(best, index).contains(arg);
+    static boolean stepHasArgument(BestRun best, int index, OpKind.Arg arg) {
+        return argumentsOfStep(best, index).contains(arg);
     }
 
     /** The values to try, simplest first, excluding the current value. */
-    List<@Nullable Object> alternatives(ShortestRun best, int index, OpKind.Arg arg) {
-        List<@Nullable Object> candidates = simplicity.values(arg);
-        if (!has(best, index, arg)) {
+    List<@Nullable Object> alternatives(BestRun best, int index, OpKind.Arg arg) {
+        List<@Nullable Object> candidates = simplicity.valuesSimplestFirst(arg);
+        if (!stepHasArgument(best, index, arg)) {
             return List.of();
         }
         int currentRank = simplicity.rank(arg, best.ops().get(index));
@@ -68,14 +68,14 @@ final class Values {
     }
 
     /** Changes one argument to a simpler value, or to any value that makes later steps redundant. */
-    boolean singleArguments(ShortestRun best) {
+    boolean changeSingleArguments(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size(); i++) {
-            for (OpKind.Arg arg : args(best, i)) {
+            for (OpKind.Arg arg : argumentsOfStep(best, i)) {
                 for (@Nullable Object value : alternatives(best, i, arg)) {
-                    if (has(best, i, arg) && !best.exhausted()) {
-                        Op changed = Edit.with(best.ops().get(i), arg, value);
-                        accepted |= best.offer(Edit.with(best.ops(), i, changed));
+                    if (stepHasArgument(best, i, arg) && !best.isOutOfBudget()) {
+                        Op changed = StepEdits.with(best.ops().get(i), arg, value);
+                        accepted |= best.offer(StepEdits.with(best.ops(), i, changed));
                     }
                 }
             }
@@ -84,12 +84,12 @@ final class Values {
     }
 
     /** Drops a race, or moves it to an earlier moment or a lower address. */
-    static boolean races(ShortestRun best) {
+    static boolean simplifyRaces(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size(); i++) {
             if (best.ops().get(i) instanceof Raced raced) {
                 int index = i;
-                accepted |= simplerRaces(raced).stream().anyMatch(op -> best.offer(Edit.with(best.ops(), index, op)));
+                accepted |= simplerRaces(raced).stream().anyMatch(op -> best.offer(StepEdits.with(best.ops(), index, op)));
             }
         }
         return accepted;
@@ -114,28 +114,28 @@ final class Values {
     }
 
     /** Changes two arguments of one operation, such as a page fault's page and write flag. */
-    boolean argumentPairs(ShortestRun best) {
+    boolean changeArgumentPairs(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size() && best.isShort(); i++) {
-            List<OpKind.Arg> args = args(best, i);
+            List<OpKind.Arg> args = argumentsOfStep(best, i);
             for (int first = 0; first < args.size(); first++) {
                 for (int second = first + 1; second < args.size(); second++) {
-                    accepted |= argumentPairs(best, i, args.get(first), args.get(second));
+                    accepted |= changeArgumentPair(best, i, args.get(first), args.get(second));
                 }
             }
         }
         return accepted;
     }
 
-    private boolean argumentPairs(ShortestRun best, int index, OpKind.Arg first, OpKind.Arg second) {
+    private boolean changeArgumentPair(BestRun best, int index, OpKind.Arg first, OpKind.Arg second) {
         boolean accepted = false;
-        List<Id> used = Edit.ids(best.ops());
+        List<Id> used = StepEdits.idsUsedBy(best.ops());
         for (@Nullable Object firstValue : alternatives(best, index, first)) {
             for (@Nullable Object secondValue : alternatives(best, index, second)) {
                 boolean usesOnlyKnownIds = introducesNoId(firstValue, used) && introducesNoId(secondValue, used);
-                if (usesOnlyKnownIds && has(best, index, first) && has(best, index, second) && !best.exhausted()) {
-                    Op op = Edit.with(Edit.with(best.ops().get(index), first, firstValue), second, secondValue);
-                    accepted |= best.offer(Edit.with(best.ops(), index, op));
+                if (usesOnlyKnownIds && stepHasArgument(best, index, first) && stepHasArgument(best, index, second) && !best.isOutOfBudget()) {
+                    Op op = StepEdits.with(StepEdits.with(best.ops().get(index), first, firstValue), second, secondValue);
+                    accepted |= best.offer(StepEdits.with(best.ops(), index, op));
                 }
             }
         }
@@ -147,12 +147,12 @@ final class Values {
     }
 
     /** Replaces all occurrences of an argument value together, such as a tag that is stored and later checked. */
-    boolean everywhere(ShortestRun best) {
+    boolean changeValueInAllSteps(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size(); i++) {
-            for (OpKind.Arg arg : args(best, i)) {
+            for (OpKind.Arg arg : argumentsOfStep(best, i)) {
                 for (@Nullable Object value : alternatives(best, i, arg)) {
-                    if (!Simplicity.isId(arg) && has(best, i, arg) && !best.exhausted()) {
+                    if (!SimplicityRanking.isId(arg) && stepHasArgument(best, i, arg) && !best.isOutOfBudget()) {
                         accepted |= best.offer(
                                 replaced(best.ops(), arg, arg.of(best.ops().get(i)), value));
                     }
@@ -164,7 +164,7 @@ final class Values {
 
     private static List<Op> replaced(List<Op> ops, OpKind.Arg sample, @Nullable Object from, @Nullable Object to) {
         return ops.stream()
-                .map(op -> Edit.map(op, (arg, old) -> sameDomain(arg, sample) && Objects.equals(old, from) ? to : old))
+                .map(op -> StepEdits.mapArguments(op, (arg, old) -> sameDomain(arg, sample) && Objects.equals(old, from) ? to : old))
                 .toList();
     }
 

@@ -11,11 +11,11 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A shrink {@link Pass} that inserts a new step, or replaces one or two steps with a new step. That opens a different
+ * A shrink {@link ShrinkPass} that inserts a new step, or replaces one or two steps with a new step. That opens a different
  * route to the failure, on which other steps may be redundant. Only steps that the specification accepts at that point
  * are tried.
  */
-final class InsertedSteps {
+final class InsertionPass {
     /** An inserted step gets only the simplest value of each argument that is not an id. */
     private static final int ONE_VALUE = 1;
 
@@ -23,14 +23,14 @@ final class InsertedSteps {
     private static final int TWO_VALUES = 2;
 
     private final Bounds bounds;
-    private final Simplicity simplicity;
+    private final SimplicityRanking simplicity;
 
-    InsertedSteps(Bounds bounds, Simplicity simplicity) {
+    InsertionPass(Bounds bounds, SimplicityRanking simplicity) {
         this.bounds = bounds;
         this.simplicity = simplicity;
     }
 
-    boolean run(ShortestRun best) {
+    boolean run(BestRun best) {
         // This pass is slow, so it handles only short runs. First insert a step, and then replace each step.
         boolean accepted = best.isShort() && tryInsertions(best, best.ops());
         for (int i = 0; i < best.size() && best.isShort(); i++) {
@@ -45,7 +45,7 @@ final class InsertedSteps {
      * Replaces two adjacent steps with a single step. For example, one write fault can replace a read of the zero page
      * and the write after it.
      */
-    private boolean tryReplacingPairs(ShortestRun best) {
+    private boolean tryReplacingPairs(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i + 1 < best.size() && best.isShort(); i++) {
             List<Op> ops = best.ops();
@@ -73,11 +73,11 @@ final class InsertedSteps {
     }
 
     /** Tries each candidate operation at each position. */
-    private boolean tryInsertions(ShortestRun best, List<Op> rest) {
+    private boolean tryInsertions(BestRun best, List<Op> rest) {
         boolean accepted = false;
         List<Op> candidates = candidateSteps(best.ops(), ONE_VALUE);
         Machine machine = Machine.boot(bounds);
-        for (int place = 0; place <= rest.size() && !best.exhausted(); place++) {
+        for (int place = 0; place <= rest.size() && !best.isOutOfBudget(); place++) {
             for (Op op : candidates) {
                 if (isAllowed(op, machine)) {
                     List<Op> candidate = new ArrayList<>(rest);
@@ -97,7 +97,7 @@ final class InsertedSteps {
      * other argument gets its {@code valuesPerArgument} simplest values.
      */
     private List<Op> candidateSteps(List<Op> ops, int valuesPerArgument) {
-        List<Id> ids = Edit.ids(ops);
+        List<Id> ids = StepEdits.idsUsedBy(ops);
         List<Op> candidates = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
             // Build the Cartesian product of the arguments' values, one argument at a time.
@@ -119,8 +119,8 @@ final class InsertedSteps {
     }
 
     private List<? extends @Nullable Object> values(OpKind.Arg arg, List<Id> ids, int valuesPerArgument) {
-        if (!Simplicity.isId(arg)) {
-            return simplicity.values(arg).stream().limit(valuesPerArgument).toList();
+        if (!SimplicityRanking.isId(arg)) {
+            return simplicity.valuesSimplestFirst(arg).stream().limit(valuesPerArgument).toList();
         }
         return ids.stream().filter(arg.type()::isInstance).toList();
     }

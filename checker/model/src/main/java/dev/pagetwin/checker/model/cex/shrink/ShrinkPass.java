@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.cex.shrink;
 
 /** One shrinking strategy. Its candidates depend only on the best trace so far. */
 @FunctionalInterface
-interface Pass {
+interface ShrinkPass {
     /** Tries candidates; returns whether any was accepted. */
-    boolean run(ShortestRun best);
+    boolean run(BestRun best);
 }

@@ -27,13 +27,13 @@ import org.junit.platform.commons.support.ReflectionSupport;
  * without having tested anything. Examples are a private {@code @Property}, or a {@code @BeforeEach} of JUnit Jupiter
  * in a class that only jqwik runs. {@link UnrunHook} reports the problems.
  */
-final class UnrunCode {
+final class IgnoredTestFinder {
     private static final String JUPITER_ENGINE = "org.junit.jupiter.engine.JupiterTestEngine";
 
     private final Class<?> test;
     private final List<String> problems = new ArrayList<>();
 
-    private UnrunCode(Class<?> test) {
+    private IgnoredTestFinder(Class<?> test) {
         this.test = test;
     }
 
@@ -44,12 +44,12 @@ final class UnrunCode {
     static boolean usesPagetwin(Class<?> test) {
         return TestMethods.isContract(test)
                 || methodsOf(test).stream().anyMatch(TestMethods::takesChain)
-                || innerClassesOf(test).stream().anyMatch(UnrunCode::usesPagetwin);
+                || innerClassesOf(test).stream().anyMatch(IgnoredTestFinder::usesPagetwin);
     }
 
     /** One line for each problem. */
-    static List<String> of(Class<?> test) {
-        UnrunCode code = new UnrunCode(test);
+    static List<String> findProblems(Class<?> test) {
+        IgnoredTestFinder code = new IgnoredTestFinder(test);
         for (Method method : methodsOf(test)) {
             if (isAnnotated(method, Property.class)) {
                 code.checkProperty(method);
@@ -145,8 +145,8 @@ final class UnrunCode {
 
     /** Whether the class also has tests for JUnit Jupiter. If so, Jupiter's annotations in it are not a mistake. */
     private static boolean hasJupiterTests(Class<?> type) {
-        return methodsOf(type).stream().anyMatch(UnrunCode::isJupiterTest)
-                || innerClassesOf(type).stream().anyMatch(UnrunCode::hasJupiterTests);
+        return methodsOf(type).stream().anyMatch(IgnoredTestFinder::isJupiterTest)
+                || innerClassesOf(type).stream().anyMatch(IgnoredTestFinder::hasJupiterTests);
     }
 
     private static boolean isJupiterTest(Method method) {

@@ -44,28 +44,28 @@ import java.util.regex.Pattern;
  * ---
  * </pre>
  *
- * <p>{@link Counterexample} says what the fields mean. {@code harm} and {@code why} are optional. {@link Printer}
+ * <p>{@link Counterexample} says what the fields mean. {@code harm} and {@code why} are optional. {@link CexPrinter}
  * writes the format.
  *
- * <p>The parser reads through three cursors. {@link Lines} moves through the lines, {@link Fields} through the fields
- * in their fixed order, and {@link Words} through the words of one field. On each cursor, {@code next()} takes the next
+ * <p>The parser reads through three cursors. {@link LineCursor} moves through the lines, {@link FieldCursor} through the fields
+ * in their fixed order, and {@link WordCursor} through the words of one field. On each cursor, {@code next()} takes the next
  * item. {@code end()} throws if anything is left. {@code word.unexpected(expected)} makes an error at that word, which
  * says what was found and what was expected.
  */
-public final class Parser {
+public final class CexParser {
     /** Matches the {@code harm} field. The groups are the step, the violated property, and a sentence. */
     private static final Pattern HARM = Pattern.compile("step ([0-9]+), ([A-Z][A-Za-z0-9]*): (.+)");
 
-    private final Lines lines;
-    private final Fields fields;
+    private final LineCursor lines;
+    private final FieldCursor fields;
 
-    private Parser(Lines lines) {
+    private CexParser(LineCursor lines) {
         this.lines = lines;
-        this.fields = new Fields(lines);
+        this.fields = new FieldCursor(lines);
     }
 
-    static Counterexample parse(Lines lines) throws CexException {
-        return new Parser(lines).readFile();
+    static Counterexample parse(LineCursor lines) throws CexException {
+        return new CexParser(lines).readFile();
     }
 
     private Counterexample readFile() throws CexException {
@@ -73,42 +73,42 @@ public final class Parser {
 
         // The header. Each call of a method of "fields" reads the next field. The string argument describes the
         // expected value, for an error message.
-        String id = fields.name("an id");
-        String title = fields.text("a title");
-        String design = fields.design();
-        String bug = fields.name("the id of a bug, or none");
+        String id = fields.readName("an id");
+        String title = fields.readFreeText("a title");
+        String design = fields.readDesignName();
+        String bug = fields.readName("the id of a bug, or none");
         // The field "bounds" has the preset and the sizes. The field "profile" follows it.
-        Words words = fields.next();
+        WordCursor words = fields.next();
         Word presetWord = words.next();
-        String preset = Fields.preset(presetWord);
-        BoundsReader.Sizes sizes = BoundsReader.sizes(words);
-        List<Region> regions = BoundsReader.regions(words, sizes);
-        Bounds bounds = sizes.toBounds(BoundsReader.profile(fields.next())).withRegions(regions);
+        String preset = FieldCursor.parsePresetName(presetWord);
+        BoundsReader.Sizes sizes = BoundsReader.readSizes(words);
+        List<Region> regions = BoundsReader.readRegions(words, sizes);
+        Bounds bounds = sizes.toBounds(BoundsReader.readProfile(fields.next())).withRegions(regions);
         BoundsReader.requireStorageForScrub(bounds, presetWord);
         // The fields "compare" and "verdict". choice() reads one of the given values, each spelled by the function.
-        Compare compare = fields.choice(Compare.values(), ValueText::text);
-        FailureClass failure = fields.choice(FailureClass.values(), FailureClass::verdict);
+        Compare compare = fields.readChoice(Compare.values(), ValueText::text);
+        FailureClass failure = fields.readChoice(FailureClass.values(), FailureClass::verdict);
         List<String> broken = readBrokenProperties();
         Minimal minimal = readMinimal();
-        String source = fields.text("a source");
+        String source = fields.readFreeText("a source");
         readSeparator();
 
         // The steps.
         StepReader reader = new StepReader(bounds);
-        List<String> description = reader.description(lines);
-        List<Step> steps = reader.steps(lines);
+        List<String> description = reader.readDescription(lines);
+        List<Step> steps = reader.readSteps(lines);
 
         // The footer. Any steps after the failing step lead to the harm that user space sees.
         int failingStep = readFailingStep(steps.size());
-        List<Difference> differences = DifferenceReader.differences(lines);
+        List<Difference> differences = DifferenceReader.readDifferences(lines);
         // isThere() tests whether the file has the next field, which here is the optional "harm".
-        boolean hasHarm = fields.isThere();
+        boolean hasHarm = fields.isNextPresentElseSkip();
         End end = hasHarm ? new End(steps.subList(failingStep, steps.size()), readHarm(steps.size())) : null;
-        boolean isAtSeparator = lines.at(Printer.RULE);
+        boolean isAtSeparator = lines.nextStartsWith(CexPrinter.SECTION_SEPARATOR);
         // Printer.RULE is the separator "---". If it comes now, the optional field "why" is absent.
-        String why = isAtSeparator ? "" : fields.text("the root cause in a sentence");
+        String why = isAtSeparator ? "" : fields.readFreeText("the root cause in a sentence");
         readSeparator();
-        lines.end();
+        lines.requireEndOfFile();
         return new Counterexample(
                 id,
                 title,
@@ -128,29 +128,29 @@ public final class Parser {
 
     /** Reads the first line. Text after the version is a comment. */
     private void readVersion() throws CexException {
-        String expected = "'cex " + Printer.VERSION + "', as a counterexample begins";
-        Words words = lines.next(expected).words();
+        String expected = "'cex " + CexPrinter.VERSION + "', as a counterexample begins";
+        WordCursor words = lines.next(expected).words();
         Word head = words.next();
-        boolean isIndented = head.at() > 0;
+        boolean isIndented = head.offset() > 0;
         if (!head.is("cex") || isIndented) {
             throw head.unexpected(expected);
         }
         Word version = words.next();
-        if (!version.is(String.valueOf(Printer.VERSION))) {
-            String newest = "version " + Printer.VERSION + ", which this tool reads";
+        if (!version.is(String.valueOf(CexPrinter.VERSION))) {
+            String newest = "version " + CexPrinter.VERSION + ", which this tool reads";
             // isEnd() means that the line has ended, so that the version is missing.
-            throw version.isEnd()
+            throw version.isEndOfLine()
                     ? version.unexpected(newest)
-                    : version.unexpected("version " + version.found(), newest);
+                    : version.unexpected("version " + version.quoted(), newest);
         }
     }
 
     /** Reads the {@code breaks} field: "none", or the names of the violated properties, separated by commas. */
     private List<String> readBrokenProperties() throws CexException {
-        Words words = fields.next();
+        WordCursor words = fields.next();
         Word word = words.next();
         if (word.is("none")) {
-            words.end();
+            words.requireEndOfLine();
             return List.of();
         }
         List<String> broken = new ArrayList<>();
@@ -160,15 +160,15 @@ public final class Parser {
             word = words.next();
         }
         addProperty(word, word.text(), broken);
-        words.end();
+        words.requireEndOfLine();
         // Refuse a list that is too long for one line.
-        Fields.bounded(word, String.join(", ", broken).length());
+        FieldCursor.requireFitsOnLine(word, String.join(", ", broken).length());
         return broken;
     }
 
     /** Adds a name to {@code broken}, unless it is malformed or repeated. An error points at {@code word}. */
     private static void addProperty(Word word, String name, List<String> broken) throws CexException {
-        if (!Texts.isProperty(name)) {
+        if (!Texts.isPropertyName(name)) {
             throw word.unexpected("the name of a property" + (broken.isEmpty() ? ", or none" : ""));
         }
         if (broken.contains(name)) {
@@ -179,7 +179,7 @@ public final class Parser {
 
     /** Reads the {@code minimal} field. Its <i>phrase</i> is the whole value, with all its words. */
     private Minimal readMinimal() throws CexException {
-        Word phrase = fields.next().phrase();
+        Word phrase = fields.next().restAsPhrase();
         Minimal minimal = Minimal.parse(phrase.text());
         if (minimal == null) {
             throw phrase.unexpected("such as '9 of 41 steps, no step can be dropped' or '9 steps, shortest possible'");
@@ -188,9 +188,9 @@ public final class Parser {
     }
 
     private void readSeparator() throws CexException {
-        Line line = lines.next(Printer.RULE);
-        if (!line.text().equals(Printer.RULE)) {
-            throw line.words().rest().unexpected(Printer.RULE);
+        Line line = lines.next(CexPrinter.SECTION_SEPARATOR);
+        if (!line.text().equals(CexPrinter.SECTION_SEPARATOR)) {
+            throw line.words().rest().unexpected(CexPrinter.SECTION_SEPARATOR);
         }
     }
 
@@ -199,7 +199,7 @@ public final class Parser {
      * must be the last step. With a {@code harm} field it may be any step, and the steps after it lead to the harm.
      */
     private int readFailingStep(int steps) throws CexException {
-        Words words = fields.next();
+        WordCursor words = fields.next();
         Word step = words.next();
         if (!step.is("step")) {
             throw step.unexpected("step " + steps);
@@ -207,26 +207,26 @@ public final class Parser {
         Word number = words.next();
         boolean hasHarm = lines.hasField("harm");
         // number() parses the word, and checks that it lies in the range.
-        int failingStep = hasHarm ? number.number(1, steps) : steps;
+        int failingStep = hasHarm ? number.parseNumber(1, steps) : steps;
         if (!number.is(String.valueOf(failingStep))) {
             throw number.unexpected(failingStep + ", the last step");
         }
-        words.end();
+        words.requireEndOfLine();
         return failingStep;
     }
 
     /** Reads the {@code harm} field, which must name the last step. */
     private Harm readHarm(int lastStep) throws CexException {
-        Word phrase = fields.next().phrase();
+        Word phrase = fields.next().restAsPhrase();
         Matcher parts = HARM.matcher(phrase.text());
         if (!parts.matches()
                 || !String.valueOf(lastStep).equals(parts.group(1))
-                || !Texts.isText(String.valueOf(parts.group(3)), Texts.DESCRIPTION)) {
+                || !Texts.isFreeText(String.valueOf(parts.group(3)), Texts.MAX_DESCRIPTION_LENGTH)) {
             throw phrase.unexpected(
                     "such as 'step " + lastStep + ", NoLostTags: the tags that A stored at v0 are lost'");
         }
         // Refuse a value that is too long for one line.
-        Fields.bounded(phrase, Texts.length(phrase.text()));
+        FieldCursor.requireFitsOnLine(phrase, Texts.length(phrase.text()));
         return HarmReader.read(String.valueOf(parts.group(2)), String.valueOf(parts.group(3)));
     }
 }

@@ -18,19 +18,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Edits of steps and of lists of steps, for the shrink passes. Each returns a copy. An <em>id</em> is an argument that
  * names an object: a process, address, frame, slot, file offset or swap device.
  */
-final class Edit {
-    private Edit() {}
+final class StepEdits {
+    private StepEdits() {}
 
     /** Applies a function to every argument of an operation. */
-    static Op map(Op op, BiFunction<OpKind.Arg, @Nullable Object, @Nullable Object> change) {
+    static Op mapArguments(Op op, BiFunction<OpKind.Arg, @Nullable Object, @Nullable Object> change) {
         if (op instanceof Raced raced) {
             if (!(raced.race() instanceof PteRace race)) {
-                return new Raced(map(raced.alone(), change), raced.race());
+                return new Raced(mapArguments(raced.alone(), change), raced.race());
             }
             // A race has no argument list. Its process and address are mapped as those of a stand-in Load.
-            Load place = (Load) map(new Load(race.mm(), race.va()), change);
+            Load place = (Load) mapArguments(new Load(race.mm(), race.va()), change);
             return new Raced(
-                    map(raced.alone(), change),
+                    mapArguments(raced.alone(), change),
                     new PteRace(race.access(), place.mm(), place.va(), race.beforeWrite(), race.number()));
         }
         OpKind kind = Ops.kindOf(op);
@@ -47,7 +47,7 @@ final class Edit {
 
     /** The operation with one value replaced. */
     static Op with(Op op, OpKind.Arg target, @Nullable Object value) {
-        return map(op, (arg, old) -> arg == target ? value : old);
+        return mapArguments(op, (arg, old) -> arg == target ? value : old);
     }
 
     /** The list with one operation replaced. */
@@ -58,16 +58,16 @@ final class Edit {
     }
 
     /** Replaces one id with another throughout the list. */
-    static List<Op> merged(List<Op> ops, Id from, Id to) {
+    static List<Op> withIdReplaced(List<Op> ops, Id from, Id to) {
         return ops.stream()
-                .map(op -> map(op, (arg, old) -> from.equals(old) ? to : old))
+                .map(op -> mapArguments(op, (arg, old) -> from.equals(old) ? to : old))
                 .toList();
     }
 
     /** The list with two ids exchanged. */
-    static List<Op> swapped(List<Op> ops, Id a, Id b) {
+    static List<Op> withIdsExchanged(List<Op> ops, Id a, Id b) {
         return ops.stream()
-                .map(op -> map(op, (arg, old) -> {
+                .map(op -> mapArguments(op, (arg, old) -> {
                     if (a.equals(old)) {
                         return b;
                     }
@@ -77,7 +77,7 @@ final class Edit {
     }
 
     /** The ids of the list, in the order of first use. */
-    static List<Id> ids(List<Op> ops) {
+    static List<Id> idsUsedBy(List<Op> ops) {
         Set<Id> ids = new LinkedHashSet<>();
         for (Op op : ops) {
             for (OpKind.Arg arg : Ops.kindOf(op).args()) {

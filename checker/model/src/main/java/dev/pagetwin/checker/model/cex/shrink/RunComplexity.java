@@ -14,31 +14,31 @@ import java.util.Set;
 
 /**
  * How complex a run is. The components are compared in their order, and the smaller measure is the simpler run. Every
- * edit that {@link ShortestRun#offer} accepts lowers the measure, so shrinking terminates.
+ * edit that {@link BestRun#offer} accepts lowers the measure, so shrinking terminates.
  *
  * @param length the number of steps
- * @param ids the number of distinct processes, addresses, frames and so on. Their numbers are arbitrary, and affect
+ * @param distinctIds the number of distinct processes, addresses, frames and so on. Their numbers are arbitrary, and affect
  *     only {@code order}
- * @param weight the sum of the {@link Simplicity} ranks of all other arguments. A missing id adds 1. A race adds more
+ * @param argumentWeight the sum of the {@link SimplicityRanking} ranks of all other arguments. A missing id adds 1. A race adds more
  *     the later it comes and the higher its address is
  * @param overlaps how much the steps of different calls interleave, or 0 while that is not counted
- * @param order the sort keys of all steps, concatenated. This makes one order of independent steps the canonical one
+ * @param sortKeys the sort keys of all steps, concatenated. This makes one order of independent steps the canonical one
  */
-record Measure(int length, int ids, long weight, int overlaps, List<Integer> order) implements Comparable<Measure> {
-    private static final Comparator<Measure> SMALLER_FIRST = Comparator.comparingInt(Measure::length)
-            .thenComparingInt(Measure::ids)
-            .thenComparingLong(Measure::weight)
-            .thenComparingInt(Measure::overlaps)
-            .thenComparing(Measure::order, Measure::compare);
+record RunComplexity(int length, int distinctIds, long argumentWeight, int overlaps, List<Integer> sortKeys) implements Comparable<RunComplexity> {
+    private static final Comparator<RunComplexity> SMALLER_FIRST = Comparator.comparingInt(RunComplexity::length)
+            .thenComparingInt(RunComplexity::distinctIds)
+            .thenComparingLong(RunComplexity::argumentWeight)
+            .thenComparingInt(RunComplexity::overlaps)
+            .thenComparing(RunComplexity::sortKeys, RunComplexity::compareLexicographically);
 
-    static Measure of(List<Op> ops, Simplicity simplicity, boolean countsOverlaps) {
+    static RunComplexity of(List<Op> ops, SimplicityRanking simplicity, boolean countsOverlaps) {
         Set<Object> ids = new HashSet<>();
         long weight = 0;
         List<Integer> order = new ArrayList<>();
         for (Op op : ops) {
             for (OpKind.Arg arg : Ops.kindOf(op).args()) {
                 Object value = arg.of(op);
-                if (!Simplicity.isId(arg)) {
+                if (!SimplicityRanking.isId(arg)) {
                     weight += simplicity.rank(arg, op);
                 } else if (value == null) {
                     weight++;
@@ -53,19 +53,19 @@ record Measure(int length, int ids, long weight, int overlaps, List<Integer> ord
                         + (race.beforeWrite() ? 0 : 1)
                         + race.va().index();
             }
-            order.addAll(simplicity.key(op));
+            order.addAll(simplicity.sortKey(op));
         }
-        int overlaps = countsOverlaps ? simplicity.calls(ops).overlaps() : 0;
-        return new Measure(ops.size(), ids.size(), weight, overlaps, order);
+        int overlaps = countsOverlaps ? simplicity.groupIntoCalls(ops).overlaps() : 0;
+        return new RunComplexity(ops.size(), ids.size(), weight, overlaps, order);
     }
 
     @Override
-    public int compareTo(Measure other) {
+    public int compareTo(RunComplexity other) {
         return SMALLER_FIRST.compare(this, other);
     }
 
     /** Lexicographic comparison. */
-    static int compare(List<Integer> a, List<Integer> b) {
+    static int compareLexicographically(List<Integer> a, List<Integer> b) {
         for (int i = 0; i < Math.min(a.size(), b.size()); i++) {
             int c = Integer.compare(a.get(i), b.get(i));
             if (c != 0) {

@@ -3,51 +3,51 @@ package dev.pagetwin.checker.model.cex;
 import java.util.List;
 
 /** Reads a line word by word. */
-public final class Words {
+public final class WordCursor {
     private final Line line;
-    private int at;
+    private int position;
 
-    Words(Line line) {
+    WordCursor(Line line) {
         this.line = line;
     }
 
     /** The next word, which is empty at the end of the line. */
     public Word next() {
-        int start = line.skipSpaces(at);
+        int start = line.skipSpaces(position);
         int gap = line.text().indexOf(' ', start);
-        at = gap < 0 ? line.text().length() : gap;
-        return new Word(line, start, line.text().substring(start, at));
+        position = gap < 0 ? line.text().length() : gap;
+        return new Word(line, start, line.text().substring(start, position));
     }
 
     /** The rest of the line, unmodified. */
     Word rest() {
-        int start = line.skipSpaces(at);
-        at = line.text().length();
-        return line.end().at() == start
-                ? line.end()
+        int start = line.skipSpaces(position);
+        position = line.text().length();
+        return line.endOfLine().offset() == start
+                ? line.endOfLine()
                 : new Word(line, start, line.text().substring(start));
     }
 
     /** The rest of the line, with runs of spaces collapsed. */
-    public Word phrase() {
+    public Word restAsPhrase() {
         Word rest = rest();
-        return new Word(line, rest.at(), rest.text().replaceAll(" +", " "));
+        return new Word(line, rest.offset(), rest.text().replaceAll(" +", " "));
     }
 
     /** Whether another word is left. */
     public boolean hasMore() {
-        return line.skipSpaces(at) < line.text().length();
+        return line.skipSpaces(position) < line.text().length();
     }
 
     /** Whether the next word gives this key a value. */
-    boolean hasKey(String key) {
-        return line.text().startsWith(key + "=", line.skipSpaces(at));
+    boolean nextHasKey(String key) {
+        return line.text().startsWith(key + "=", line.skipSpaces(position));
     }
 
     /** Requires the end of the line. */
-    void end() throws CexException {
+    void requireEndOfLine() throws CexException {
         Word next = next();
-        if (!next.isEnd()) {
+        if (!next.isEndOfLine()) {
             throw next.unexpected("the end of the line");
         }
     }
@@ -57,7 +57,7 @@ public final class Words {
      *
      * @param keys all keys of the line in their order, so that an error can say that an earlier one is repeated
      */
-    Word value(List<String> keys, int index) throws CexException {
+    Word nextValue(List<String> keys, int index) throws CexException {
         String key = keys.get(index);
         Word word = next();
         int equals = word.text().indexOf('=');
@@ -66,6 +66,6 @@ public final class Words {
             boolean again = keys.subList(0, index).contains(name);
             throw again ? word.unexpected("a second " + name + "=", key + "=") : word.unexpected(key + "=");
         }
-        return word.from(equals + 1);
+        return word.suffixFrom(equals + 1);
     }
 }

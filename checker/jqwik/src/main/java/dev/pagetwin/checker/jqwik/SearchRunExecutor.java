@@ -20,7 +20,7 @@ import net.jqwik.api.Arbitrary;
  * @param maxSteps the steps after which a run is cut off
  * @param reports the directory for a counterexample
  */
-record EngineRuns(Predicate<Op> allowed, int maxSteps, Path reports) {
+record SearchRunExecutor(Predicate<Op> allowed, int maxSteps, Path reports) {
     /** The name of the method that provides {@link #SEEDS}. */
     static final String SEEDS_PROVIDER = "anySeed";
 
@@ -45,7 +45,7 @@ record EngineRuns(Predicate<Op> allowed, int maxSteps, Path reports) {
                         done,
                         runs.size());
                 done++;
-                LiveRun run = new LiveRun(planned.boot(statistics.start("run", planned.design(), planned.preset())))
+                LiveRun run = new LiveRun(planned.boot(statistics.recordRunStart("run", planned.design(), planned.preset())))
                         .restrictedTo(allowed)
                         .limitedTo(Math.min(maxSteps, planned.maxSteps()));
                 RandomSearch.Found found = planned.execute(run);
@@ -54,7 +54,7 @@ record EngineRuns(Predicate<Op> allowed, int maxSteps, Path reports) {
                             new ChainSetup(planned.design(), found.preset(), planned.compare(), allowed, reports);
                     throw new DivergenceError(setup, found.ops(), found.divergence(), List.of());
                 }
-                statistics.ended(run.twin());
+                statistics.recordRunEnd(run.twin());
             }
             return runs;
         });

@@ -13,14 +13,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Holds the best failing run that the {@link Minimiser} has so far. The minimiser has several <em>passes</em>, each
  * with its own way of editing steps. A pass reads the best run's steps, edits them, and {@link #offer offers} the
  * result as a <em>candidate</em>. This class runs the candidate. It adopts the candidate if that has the same failure
- * and a smaller {@link Measure}, which ranks runs by how short and simple they are. Each run of a candidate is one
+ * and a smaller {@link RunComplexity}, which ranks runs by how short and simple they are. Each run of a candidate is one
  * <em>trial</em>, and counts against the budget.
  *
  * <p>An edit can make later steps impossible. The specification <em>rejects</em> such a step, which then has no effect.
  * Rejected steps are dropped from each candidate. A <em>rare call</em> is a system call that few programs make. A
  * counterexample should avoid rare calls, since a reader would wrongly blame them for the bug.
  */
-final class ShortestRun {
+final class BestRun {
     /** A run with at most this many steps is short enough for the passes that take quadratic time. */
     private static final int MAX_SHORT_LENGTH = 40;
 
@@ -31,8 +31,8 @@ final class ShortestRun {
     private final Trial trial;
 
     private final FailureIdentity wantedFailure;
-    /** Rates how simple steps are, for the {@link Measure}. */
-    private final Simplicity simplicity;
+    /** Rates how simple steps are, for the {@link RunComplexity}. */
+    private final SimplicityRanking simplicity;
 
     private final ShrinkBudget budget;
 
@@ -40,20 +40,20 @@ final class ShortestRun {
     private final Set<List<Op>> refused = new HashSet<>();
 
     private long trials;
-    private boolean exhausted;
-    private boolean avoidsRaces;
+    private boolean isOutOfBudget;
+    private boolean countsOverlappingCalls;
     private boolean avoidsRareCalls;
 
     /** The best run so far. */
     private Run run;
 
     /** The measure of {@link #run}. */
-    private Measure measure;
+    private RunComplexity measure;
 
     /**
      * Starts with {@code ops} as the best run. Running them is the first trial, and they must have the wanted failure.
      */
-    ShortestRun(List<Op> ops, Trial trial, FailureIdentity wantedFailure, Simplicity simplicity, ShrinkBudget budget) {
+    BestRun(List<Op> ops, Trial trial, FailureIdentity wantedFailure, SimplicityRanking simplicity, ShrinkBudget budget) {
         this.trial = trial;
         this.wantedFailure = wantedFailure;
         this.simplicity = simplicity;
@@ -63,7 +63,7 @@ final class ShortestRun {
         if (!hasWantedFailure(wantedFailure, run)) {
             throw new NoFailureToShrink("the operations do not fail as they should: " + run.divergence());
         }
-        this.measure = Measure.of(run.ops(), simplicity, avoidsRaces);
+        this.measure = RunComplexity.of(run.ops(), simplicity, countsOverlappingCalls);
         dropRejectedStepsOfBestRun();
     }
 
@@ -71,9 +71,9 @@ final class ShortestRun {
      * From now on, races count in the measure. Two calls race, or overlap, if one starts before the other has ended. If
      * two runs are otherwise equally simple, the run with fewer overlapping calls wins.
      */
-    void avoidRaces() {
-        avoidsRaces = true;
-        measure = Measure.of(run.ops(), simplicity, avoidsRaces);
+    void avoidOverlappingCalls() {
+        countsOverlappingCalls = true;
+        measure = RunComplexity.of(run.ops(), simplicity, countsOverlappingCalls);
         refused.clear();
     }
 
@@ -84,20 +84,20 @@ final class ShortestRun {
         refused.clear();
     }
 
-    /** Whether any calls race. Always false before {@link #avoidRaces}. */
-    boolean hasRace() {
+    /** Whether any calls race. Always false before {@link #avoidOverlappingCalls}. */
+    boolean hasOverlappingCalls() {
         return measure.overlaps() > 0;
     }
 
     private static boolean hasWantedFailure(FailureIdentity wanted, Run run) {
-        return wanted.keeps(run.divergence());
+        return wanted.matches(run.divergence());
     }
 
     private void dropRejectedStepsOfBestRun() {
         Run stripped = dropRejectedSteps(run);
         if (stripped != run) {
             run = stripped;
-            measure = Measure.of(run.ops(), simplicity, avoidsRaces);
+            measure = RunComplexity.of(run.ops(), simplicity, countsOverlappingCalls);
         }
     }
 
@@ -123,8 +123,8 @@ final class ShortestRun {
     }
 
     /** Whether the budget has run out; nothing is accepted any more. */
-    boolean exhausted() {
-        return exhausted;
+    boolean isOutOfBudget() {
+        return isOutOfBudget;
     }
 
     /**
@@ -135,17 +135,17 @@ final class ShortestRun {
         if (candidate.isEmpty() || candidate.equals(ops()) || refused.contains(candidate)) {
             return false;
         }
-        Run found = attempt(candidate);
+        Run found = runIfSameFailure(candidate);
         if (found == null) {
             return false;
         }
         Run stripped = dropRejectedSteps(found);
-        Measure candidateMeasure = Measure.of(stripped.ops(), simplicity, avoidsRaces);
+        RunComplexity candidateMeasure = RunComplexity.of(stripped.ops(), simplicity, countsOverlappingCalls);
         boolean hasMoreRareCalls =
                 avoidsRareCalls && CommonCalls.countRare(stripped.ops()) > CommonCalls.countRare(ops());
         boolean isSmaller = candidateMeasure.compareTo(measure) < 0;
         if (!isSmaller || hasMoreRareCalls) {
-            refuse(candidate);
+            rememberAsRefused(candidate);
             return false;
         }
         run = stripped;
@@ -158,8 +158,8 @@ final class ShortestRun {
      * have more steps than the best run, up to {@code maxSteps}. It must not have more system calls; one system call
      * can take several steps.
      */
-    boolean offerCommoner(List<Op> candidate, int maxSteps) {
-        Run found = attempt(candidate);
+    boolean offerWithFewerRareCalls(List<Op> candidate, int maxSteps) {
+        Run found = runIfSameFailure(candidate);
         if (found == null) {
             return false;
         }
@@ -167,23 +167,23 @@ final class ShortestRun {
         List<Op> steps = stripped.ops();
         if (steps.size() > maxSteps
                 || CommonCalls.countRare(steps) >= CommonCalls.countRare(ops())
-                || simplicity.calls(steps).count() > simplicity.calls(ops()).count()) {
+                || simplicity.groupIntoCalls(steps).count() > simplicity.groupIntoCalls(ops()).count()) {
             return false;
         }
         run = stripped;
-        measure = Measure.of(steps, simplicity, avoidsRaces);
+        measure = RunComplexity.of(steps, simplicity, countsOverlappingCalls);
         // The best run may have grown, so a candidate that was refused as too long may now be smaller.
         refused.clear();
         return true;
     }
 
     /** Runs the candidate; null unless it has the same failure. */
-    private @Nullable Run attempt(List<Op> candidate) {
-        if (exhausted || refused.contains(candidate)) {
+    private @Nullable Run runIfSameFailure(List<Op> candidate) {
+        if (isOutOfBudget || refused.contains(candidate)) {
             return null;
         }
         if (trials == budget.trials() || budget.stop().shouldStop()) {
-            exhausted = true;
+            isOutOfBudget = true;
             return null;
         }
         trials++;
@@ -191,7 +191,7 @@ final class ShortestRun {
         if (hasWantedFailure(wantedFailure, found)) {
             return found;
         }
-        refuse(candidate);
+        rememberAsRefused(candidate);
         return null;
     }
 
@@ -199,7 +199,7 @@ final class ShortestRun {
      * Remembers a refused candidate. Normally the best run only gets smaller, so the candidate would be refused again.
      * A method that lets the best run grow, or changes how runs are ranked, must clear {@link #refused}.
      */
-    private void refuse(List<Op> candidate) {
+    private void rememberAsRefused(List<Op> candidate) {
         if (candidate.size() <= MAX_REMEMBERED_LENGTH) {
             refused.add(List.copyOf(candidate));
         }
@@ -213,7 +213,7 @@ final class ShortestRun {
         Run shortest = found;
         while (true) {
             List<Op> rest = withoutRejected(shortest);
-            Run next = rest.size() < shortest.ops().size() ? attempt(rest) : null;
+            Run next = rest.size() < shortest.ops().size() ? runIfSameFailure(rest) : null;
             if (next == null) {
                 return shortest;
             }

@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The legal values of one argument of an operation, on a machine of a given size. Parses a value from its text in a
  * counterexample, and lists the legal values in the error message.
  */
-public final class Choices {
+public final class ArgumentValues {
     /**
      * Matches {@code fails-at-3} (only the third allocation fails) and {@code fails-from-3} (all from the third on).
      */
@@ -28,7 +28,7 @@ public final class Choices {
     private final OpKind.Arg arg;
     private final List<@Nullable Object> values;
 
-    public Choices(OpKind.Arg arg, Bounds bounds) {
+    public ArgumentValues(OpKind.Arg arg, Bounds bounds) {
         this.arg = arg;
         this.values = arg.domain(bounds);
     }
@@ -69,7 +69,7 @@ public final class Choices {
     }
 
     /** Whether the value is legal. */
-    boolean has(@Nullable Object value) {
+    boolean isLegal(@Nullable Object value) {
         String text = OpText.value(arg, value);
         return indexOf(text) >= 0 || acceptsFailNth() && FAIL_NTH.matcher(text).matches();
     }

@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Defines which argument values and which steps count as simpler, for shrinking. The <em>rank</em> of a value is its
  * position among the argument's values, and rank 0 is the simplest.
  */
-final class Simplicity {
+final class SimplicityRanking {
     /** Arguments ranked in reverse: counterexamples read best on tagged, writable memory. */
     private static final Set<String> RANKED_IN_REVERSE = Set.of("mte", "prot");
 
@@ -37,15 +37,15 @@ final class Simplicity {
             Set.of(Munmap.class, Mprotect.class, Madvise.class, Fork.class, Exit.class, Swapoff.class);
 
     private final Bounds bounds;
-    private final Map<OpKind.Arg, List<@Nullable Object>> values = new HashMap<>();
+    private final Map<OpKind.Arg, List<@Nullable Object>> valuesByArgument = new HashMap<>();
 
-    Simplicity(Bounds bounds) {
+    SimplicityRanking(Bounds bounds) {
         this.bounds = bounds;
     }
 
     /** All values, simplest first. */
-    List<@Nullable Object> values(OpKind.Arg arg) {
-        return values.computeIfAbsent(arg, a -> {
+    List<@Nullable Object> valuesSimplestFirst(OpKind.Arg arg) {
+        return valuesByArgument.computeIfAbsent(arg, a -> {
             List<@Nullable Object> domain = new ArrayList<>(a.domain(bounds));
             if (a.name().equals("tagalloc")) {
                 addFailNth(domain);
@@ -69,7 +69,7 @@ final class Simplicity {
     /** The rank of an operation's argument. */
     int rank(OpKind.Arg arg, Op op) {
         Object value = arg.of(op);
-        List<@Nullable Object> simplest = values(arg);
+        List<@Nullable Object> simplest = valuesSimplestFirst(arg);
         // A shortcut: the rank of an id is its index.
         if (value instanceof Id id && id.index() < simplest.size()) {
             return id.index();
@@ -88,12 +88,12 @@ final class Simplicity {
     }
 
     /** Groups the steps of a run into the calls that they belong to, and measures how much those calls overlap. */
-    StepGroups calls(List<Op> ops) {
+    StepGroups groupIntoCalls(List<Op> ops) {
         return StepGroups.of(bounds, ops);
     }
 
     /** The sort key: mm, operation, arguments. Operations without an mm sort last, so user space acts first. */
-    List<Integer> key(Op op) {
+    List<Integer> sortKey(Op op) {
         OpKind kind = Ops.kindOf(op);
         List<Integer> key = new ArrayList<>();
         // The first element is the process. The loop below sets it, if the operation has one.

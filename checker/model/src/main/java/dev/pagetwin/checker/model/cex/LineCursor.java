@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A cursor over the lines of a counterexample file, for the {@link Parser}. It joins each physical line, called a
+ * A cursor over the lines of a counterexample file, for the {@link CexParser}. It joins each physical line, called a
  * {@link Row}, with its indented continuations into one logical {@link Line}. It rejects anything but plain text:
  * invalid UTF-8, invisible characters, tabs and trailing spaces.
  */
-final class Lines {
+final class LineCursor {
     private final String file;
 
     /** The physical lines. The last follows the final line feed, so it is empty in a complete file. */
@@ -24,25 +24,25 @@ final class Lines {
     private final String invalidByte;
 
     /** The index of the next row to read. */
-    private int next;
+    private int nextRow;
 
     /**
      * A physical line.
      *
      * @param number the line number, from 1
-     * @param before the number of characters that were cut from its start, such as an email's quote marks
+     * @param charactersCut the number of characters that were cut from its start, such as an email's quote marks
      */
-    record Row(String text, int number, int before) {}
+    record Row(String text, int number, int charactersCut) {}
 
-    private Lines(String file, List<Row> rows, String invalidByte) {
+    private LineCursor(String file, List<Row> rows, String invalidByte) {
         this.file = file;
         this.rows = rows;
         this.invalidByte = invalidByte;
     }
 
-    static Lines of(String file, byte[] bytes) throws CexException {
-        if (bytes.length > Texts.BYTES) {
-            throw new CexException(file, 1, 1, bytes.length + " bytes", "at most " + Texts.BYTES);
+    static LineCursor of(String file, byte[] bytes) throws CexException {
+        if (bytes.length > Texts.MAX_FILE_BYTES) {
+            throw new CexException(file, 1, 1, bytes.length + " bytes", "at most " + Texts.MAX_FILE_BYTES);
         }
         ByteBuffer in = ByteBuffer.wrap(bytes);
         CharBuffer out = CharBuffer.allocate(bytes.length);
@@ -57,17 +57,17 @@ final class Lines {
         for (String text : out.flip().toString().split("\n", -1)) {
             rows.add(new Row(text, rows.size() + 1, /* before= */ 0));
         }
-        return new Lines(file, rows, invalidByte);
+        return new LineCursor(file, rows, invalidByte);
     }
 
     /** Wraps lines extracted from an email. */
-    static Lines of(String file, List<Row> found) {
+    static LineCursor of(String file, List<Row> found) {
         List<Row> rows = new ArrayList<>(found);
         rows.add(new Row("", found.get(found.size() - 1).number() + 1, /* before= */ 0));
-        return new Lines(file, rows, /* invalidByte= */ "");
+        return new LineCursor(file, rows, /* invalidByte= */ "");
     }
 
-    /** The next logical line. Lines indented by at least {@link Texts#COLUMN} are continuations. */
+    /** The next logical line. Lines indented by at least {@link Texts#COLUMN_INDENTATION} are continuations. */
     Line next(String expected) throws CexException {
         StringBuilder text = new StringBuilder();
         List<Line.Piece> pieces = new ArrayList<>();
@@ -77,25 +77,25 @@ final class Lines {
             if (!pieces.isEmpty()) {
                 // A row with less indentation than a field's value starts a new column of a table. Columns are
                 // separated by several spaces. Any other row continues the text after a single space.
-                text.append(from < Texts.FIELD ? "   " : " ");
+                text.append(from < Texts.FIELD_NAME_WIDTH ? "   " : " ");
             }
             // A piece maps this part of the joined text back to its place in the file, for error messages.
-            pieces.add(new Line.Piece(text.length(), row.number(), row.before() + from));
+            pieces.add(new Line.Piece(text.length(), row.number(), row.charactersCut() + from));
             text.append(row.text(), from, row.text().length());
-        } while (at(Texts.COLUMN));
+        } while (nextStartsWith(Texts.COLUMN_INDENTATION));
         Line line = new Line(file, text.toString(), pieces);
-        if (Texts.length(line.text()) > Texts.LINE) {
-            int over = line.text().offsetByCodePoints(0, Texts.LINE);
-            throw line.error(over, "a line of " + Texts.length(line.text()) + " characters", "at most " + Texts.LINE);
+        if (Texts.length(line.text()) > Texts.MAX_LINE_LENGTH) {
+            int over = line.text().offsetByCodePoints(0, Texts.MAX_LINE_LENGTH);
+            throw line.error(over, "a line of " + Texts.length(line.text()) + " characters", "at most " + Texts.MAX_LINE_LENGTH);
         }
         return line;
     }
 
     /** Consumes the next row, and checks that it is plain text that ends with a line feed. */
     private Row takeRow(String expected) throws CexException {
-        Row row = rows.get(next);
+        Row row = rows.get(nextRow);
         Line line = line(row);
-        boolean isLastRow = next == rows.size() - 1;
+        boolean isLastRow = nextRow == rows.size() - 1;
         if (isLastRow && row.text().isEmpty() && invalidByte.isEmpty()) {
             throw line.error(0, "the end of the file", expected);
         }
@@ -109,36 +109,36 @@ final class Lines {
         if (row.text().endsWith(" ")) {
             throw line.error(row.text().stripTrailing().length(), "a space at the end of the line", "none");
         }
-        next++;
+        nextRow++;
         return row;
     }
 
     private Line line(Row row) {
-        return new Line(file, row.text(), List.of(new Line.Piece(0, row.number(), row.before())));
+        return new Line(file, row.text(), List.of(new Line.Piece(0, row.number(), row.charactersCut())));
     }
 
     /** Whether the input starts like a plain file, without an email's CRLF. */
-    boolean isBare() {
+    boolean startsLikePlainFile() {
         String first = rows.get(0).text();
         return first.startsWith("cex") && !first.endsWith("\r");
     }
 
     /** Whether the next line has this prefix. */
-    boolean at(String prefix) {
-        return rows.get(next).text().startsWith(prefix);
+    boolean nextStartsWith(String prefix) {
+        return rows.get(nextRow).text().startsWith(prefix);
     }
 
     /** Whether this field occurs before the next {@code ---} separator. */
     boolean hasField(String name) {
-        return rows.subList(next, rows.size()).stream()
-                .takeWhile(row -> !row.text().equals(Printer.RULE))
+        return rows.subList(nextRow, rows.size()).stream()
+                .takeWhile(row -> !row.text().equals(CexPrinter.SECTION_SEPARATOR))
                 .anyMatch(row -> row.text().startsWith(name + " "));
     }
 
     /** Requires the end of the file. */
-    void end() throws CexException {
-        Line line = line(rows.get(next));
-        if (next < rows.size() - 1 || !line.text().isEmpty()) {
+    void requireEndOfFile() throws CexException {
+        Line line = line(rows.get(nextRow));
+        if (nextRow < rows.size() - 1 || !line.text().isEmpty()) {
             requireVisible(line);
             throw line.words().rest().unexpected("the end of the file");
         }

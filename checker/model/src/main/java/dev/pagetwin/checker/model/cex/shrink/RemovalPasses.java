@@ -4,19 +4,19 @@ import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Shrink passes that remove steps. Each is a {@link Pass}, and returns whether one of its candidates was accepted. */
-final class Drop {
+/** Shrink passes that remove steps. Each is a {@link ShrinkPass}, and returns whether one of its candidates was accepted. */
+final class RemovalPasses {
     /** The longest list of which all triples are tried. */
     private static final int MAX_LENGTH_FOR_TRIPLES = 14;
 
-    private Drop() {}
+    private RemovalPasses() {}
 
     /** Removes halves, quarters and so on down to single operations, starting at the end. */
-    static boolean chunks(ShortestRun best) {
+    static boolean removeChunks(BestRun best) {
         boolean accepted = false;
         for (int chunk = Math.max(1, best.size() / 2); chunk >= 1; chunk /= 2) {
             int end = best.size();
-            while (end > 0 && !best.exhausted()) {
+            while (end > 0 && !best.isOutOfBudget()) {
                 int start = Math.max(0, end - chunk);
                 accepted |= best.offer(without(best.ops(), start, end));
                 end = Math.min(start, best.size());
@@ -26,10 +26,10 @@ final class Drop {
     }
 
     /** Removes any contiguous range, since a detour must go as a whole. */
-    static boolean ranges(ShortestRun best) {
+    static boolean removeRanges(BestRun best) {
         boolean accepted = false;
         for (int length = 2; length < best.size() && best.isShort(); length++) {
-            for (int start = 0; start + length <= best.size() && !best.exhausted(); start++) {
+            for (int start = 0; start + length <= best.size() && !best.isOutOfBudget(); start++) {
                 accepted |= best.offer(without(best.ops(), start, start + length));
             }
         }
@@ -37,10 +37,10 @@ final class Drop {
     }
 
     /** Removes any two or three operations, since a call and its later steps depend on each other. */
-    static boolean smallGroups(ShortestRun best) {
+    static boolean removePairsAndTriples(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size() && best.isShort(); i++) {
-            for (int j = i + 1; j < best.size() && !best.exhausted(); j++) {
+            for (int j = i + 1; j < best.size() && !best.isOutOfBudget(); j++) {
                 accepted |= best.offer(without(best.ops(), List.of(j, i)));
                 for (int k = j + 1; k < best.size() && best.size() <= MAX_LENGTH_FOR_TRIPLES; k++) {
                     accepted |= best.offer(without(best.ops(), List.of(k, j, i)));

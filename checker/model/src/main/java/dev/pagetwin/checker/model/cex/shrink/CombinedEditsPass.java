@@ -9,25 +9,25 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A shrink {@link Pass} that makes three edits at once: it changes an argument, replaces one id (a process, address,
+ * A shrink {@link ShrinkPass} that makes three edits at once: it changes an argument, replaces one id (a process, address,
  * frame or slot) by another, and removes a step. Some detours need that. One through fork and copy-on-write ends on
  * another page or in the child, so no single edit removes it.
  *
  * <p>Each method makes one of the edits in every way, and hands the result to the next. All return whether
- * {@link ShortestRun} accepted a candidate.
+ * {@link BestRun} accepted a candidate.
  */
-final class CombinedEdits {
-    private final Values values;
+final class CombinedEditsPass {
+    private final ArgumentPasses values;
 
-    CombinedEdits(Values values) {
+    CombinedEditsPass(ArgumentPasses values) {
         this.values = values;
     }
 
-    boolean run(ShortestRun best) {
+    boolean run(BestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size() && best.isShort(); i++) {
-            for (OpKind.Arg arg : Values.args(best, i)) {
-                if (!Simplicity.isId(arg)) {
+            for (OpKind.Arg arg : ArgumentPasses.argumentsOfStep(best, i)) {
+                if (!SimplicityRanking.isId(arg)) {
                     accepted |= tryEachValue(best, i, arg);
                 }
             }
@@ -35,24 +35,24 @@ final class CombinedEdits {
         return accepted;
     }
 
-    private boolean tryEachValue(ShortestRun best, int place, OpKind.Arg arg) {
+    private boolean tryEachValue(BestRun best, int place, OpKind.Arg arg) {
         boolean accepted = false;
         for (@Nullable Object value : values.alternatives(best, place, arg)) {
-            if (Values.has(best, place, arg)) {
-                Op op = Edit.with(best.ops().get(place), arg, value);
-                accepted |= tryEachMerge(best, Edit.with(best.ops(), place, op));
+            if (ArgumentPasses.stepHasArgument(best, place, arg)) {
+                Op op = StepEdits.with(best.ops().get(place), arg, value);
+                accepted |= tryEachMerge(best, StepEdits.with(best.ops(), place, op));
             }
         }
         return accepted;
     }
 
-    private static boolean tryEachMerge(ShortestRun best, List<Op> edited) {
+    private static boolean tryEachMerge(BestRun best, List<Op> edited) {
         boolean accepted = tryEachRemoval(best, edited);
-        List<Id> ids = Edit.ids(edited);
+        List<Id> ids = StepEdits.idsUsedBy(edited);
         for (Id from : ids) {
             for (Id to : ids) {
                 if (!from.equals(to) && from.getClass() == to.getClass()) {
-                    accepted |= tryEachRemoval(best, Edit.merged(edited, from, to));
+                    accepted |= tryEachRemoval(best, StepEdits.withIdReplaced(edited, from, to));
                 }
             }
         }
@@ -62,15 +62,15 @@ final class CombinedEdits {
     /**
      * Tries the steps as they are, and without each one. Also tries exchanging two processes after the removed step.
      */
-    private static boolean tryEachRemoval(ShortestRun best, List<Op> edited) {
+    private static boolean tryEachRemoval(BestRun best, List<Op> edited) {
         boolean accepted = best.offer(edited);
-        List<Id> mms = Edit.ids(edited).stream().filter(MmId.class::isInstance).toList();
-        for (int i = 0; i < edited.size() && !best.exhausted(); i++) {
+        List<Id> mms = StepEdits.idsUsedBy(edited).stream().filter(MmId.class::isInstance).toList();
+        for (int i = 0; i < edited.size() && !best.isOutOfBudget(); i++) {
             List<Op> before = edited.subList(0, i);
             List<Op> after = edited.subList(i + 1, edited.size());
             accepted |= best.offer(joined(before, after));
             for (int mm = 1; mm < mms.size(); mm++) {
-                accepted |= best.offer(joined(before, Edit.swapped(after, mms.get(0), mms.get(mm))));
+                accepted |= best.offer(joined(before, StepEdits.withIdsExchanged(after, mms.get(0), mms.get(mm))));
             }
         }
         return accepted;

@@ -6,31 +6,31 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Reads the fields of a counterexample file for the {@link Parser}. A field is a line that begins with its name, such
+ * Reads the fields of a counterexample file for the {@link CexParser}. A field is a line that begins with its name, such
  * as {@code design mte}. The fields must come in the order of {@link #NAMES}, so each call reads the next field.
  */
-final class Fields {
+final class FieldCursor {
     static final List<String> NAMES = List.of(
             "id", "title", "design", "bug", "bounds", "profile", "compare", "verdict", "breaks", "minimal", "source",
             "diverge", "harm", "why");
 
-    private final Lines lines;
+    private final LineCursor lines;
 
     /** The index in {@link #NAMES} of the field that comes next. */
     private int nextIndex;
 
-    Fields(Lines lines) {
+    FieldCursor(LineCursor lines) {
         this.lines = lines;
     }
 
     /** The words of the next field, after its name. */
-    Words next() throws CexException {
+    WordCursor next() throws CexException {
         String name = NAMES.get(nextIndex);
         String expected = "field " + name;
         Line line = lines.next(expected);
-        Words words = line.words();
+        WordCursor words = line.words();
         Word head = words.next();
-        boolean isIndented = !line.text().isEmpty() && head.at() > 0;
+        boolean isIndented = !line.text().isEmpty() && head.offset() > 0;
         if (isIndented) {
             throw line.error(0, "a space", expected);
         }
@@ -44,8 +44,8 @@ final class Fields {
     }
 
     /** Whether the next, optional field is present. Advances past it if absent. */
-    boolean isThere() {
-        boolean present = lines.at(NAMES.get(nextIndex) + " ");
+    boolean isNextPresentElseSkip() {
+        boolean present = lines.nextStartsWith(NAMES.get(nextIndex) + " ");
         if (!present) {
             nextIndex++;
         }
@@ -53,66 +53,66 @@ final class Fields {
     }
 
     /** Reads the next field, whose value is a name. {@code expected} describes the value, for an error message. */
-    String name(String expected) throws CexException {
-        Words words = next();
-        String name = name(words.next(), expected);
-        words.end();
+    String readName(String expected) throws CexException {
+        WordCursor words = next();
+        String name = parseName(words.next(), expected);
+        words.requireEndOfLine();
         return name;
     }
 
     /** Reads the next field, whose value is the name of a design. */
-    String design() throws CexException {
-        Words words = next();
+    String readDesignName() throws CexException {
+        WordCursor words = next();
         Word word = words.next();
-        if (!Texts.isDesign(word.text())) {
-            throw word.unexpected("the name of a design (a-z, 0-9, - and ., at most " + Texts.NAME + ")");
+        if (!Texts.isDesignName(word.text())) {
+            throw word.unexpected("the name of a design (a-z, 0-9, - and ., at most " + Texts.MAX_NAME_LENGTH + ")");
         }
-        words.end();
+        words.requireEndOfLine();
         return word.text();
     }
 
     /** Validates a token as a name. */
-    static String name(Word word, String expected) throws CexException {
+    static String parseName(Word word, String expected) throws CexException {
         if (!Texts.isName(word.text())) {
-            throw word.unexpected(expected + " (a-z, 0-9 and -, at most " + Texts.NAME + ")");
+            throw word.unexpected(expected + " (a-z, 0-9 and -, at most " + Texts.MAX_NAME_LENGTH + ")");
         }
         return word.text();
     }
 
-    static String preset(Word word) throws CexException {
-        if (!Texts.isPreset(word.text())) {
-            throw word.unexpected("the name of a preset (a-z, 0-9, - and +, at most " + Texts.NAME + ")");
+    static String parsePresetName(Word word) throws CexException {
+        if (!Texts.isPresetName(word.text())) {
+            throw word.unexpected("the name of a preset (a-z, 0-9, - and +, at most " + Texts.MAX_NAME_LENGTH + ")");
         }
         return word.text();
     }
 
     /** Reads the next field, whose value is free text. */
-    String text(String expected) throws CexException {
-        Word phrase = next().phrase();
-        if (phrase.isEnd()) {
+    String readFreeText(String expected) throws CexException {
+        Word phrase = next().restAsPhrase();
+        if (phrase.isEndOfLine()) {
             throw phrase.unexpected(expected);
         }
-        bounded(phrase, Texts.length(phrase.text()));
+        requireFitsOnLine(phrase, Texts.length(phrase.text()));
         return phrase.text();
     }
 
     /** Rejects a value too long for a canonical line. */
-    static void bounded(Word value, int length) throws CexException {
-        if (length > Texts.VALUE) {
-            throw value.unexpected(length + " characters", "at most " + Texts.VALUE);
+    static void requireFitsOnLine(Word value, int length) throws CexException {
+        if (length > Texts.MAX_VALUE_LENGTH) {
+            throw value.unexpected(length + " characters", "at most " + Texts.MAX_VALUE_LENGTH);
         }
     }
 
     /** Reads the next field, whose value is one of {@code choices}. {@code text} gives the word for each choice. */
-    <T> T choice(T[] choices, Function<T, String> text) throws CexException {
-        Words words = next();
-        T value = choice(words.next(), choices, text);
-        words.end();
+    <T> T readChoice(T[] choices, Function<T, String> text) throws CexException {
+        WordCursor words = next();
+        T value = parseChoice(words.next(), choices, text);
+        words.requireEndOfLine();
         return value;
     }
 
     /** Parses a token as one of the given values. */
-    static <T> T choice(Word word, T[] choices, Function<T, String> text) throws CexException {
+    static <T> T parseChoice(Word word, T[] choices, Function<T, String> text) throws CexException {
         for (T value : choices) {
             if (word.is(text.apply(value))) {
                 return value;

@@ -6,24 +6,24 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Shrink passes that reorder steps. Each is a {@link Pass}, and returns whether one of its candidates was accepted.
- * They bring independent steps into the order of {@link Simplicity#key}, and keep the steps of one call together.
+ * Shrink passes that reorder steps. Each is a {@link ShrinkPass}, and returns whether one of its candidates was accepted.
+ * They bring independent steps into the order of {@link SimplicityRanking#sortKey}, and keep the steps of one call together.
  */
-final class Reorder {
-    private final Simplicity simplicity;
+final class ReorderingPasses {
+    private final SimplicityRanking simplicity;
 
-    Reorder(Simplicity simplicity) {
+    ReorderingPasses(SimplicityRanking simplicity) {
         this.simplicity = simplicity;
     }
 
     /** Moves an operation ahead of one that sorts after it. Long traces only swap neighbours. */
-    boolean run(ShortestRun best) {
+    boolean sortSteps(BestRun best) {
         boolean accepted = false;
         for (int to = 0; to < best.size(); to++) {
             int farthest = best.isShort() ? best.size() : Math.min(best.size(), to + 2);
-            for (int from = to + 1; from < Math.min(farthest, best.size()) && !best.exhausted(); from++) {
+            for (int from = to + 1; from < Math.min(farthest, best.size()) && !best.isOutOfBudget(); from++) {
                 List<Op> ops = best.ops();
-                if (Measure.compare(simplicity.key(ops.get(from)), simplicity.key(ops.get(to))) < 0) {
+                if (RunComplexity.compareLexicographically(simplicity.sortKey(ops.get(from)), simplicity.sortKey(ops.get(to))) < 0) {
                     accepted |= best.offer(moved(ops, from, to));
                 }
             }
@@ -32,10 +32,10 @@ final class Reorder {
     }
 
     /** Moves any operation to any position, which may make others redundant. */
-    static boolean anywhere(ShortestRun best) {
+    static boolean moveSingleSteps(BestRun best) {
         boolean accepted = false;
         for (int from = 0; from < best.size() && best.isShort(); from++) {
-            for (int to = 0; to < best.size() && !best.exhausted(); to++) {
+            for (int to = 0; to < best.size() && !best.isOutOfBudget(); to++) {
                 if (from < best.size()) {
                     accepted |= best.offer(moved(best.ops(), from, to));
                 }
@@ -47,9 +47,9 @@ final class Reorder {
     /**
      * Moves the adjacent steps of one call as a block. That can end an interleaving that no move of a single step ends.
      */
-    boolean wholeCalls(ShortestRun best) {
+    boolean moveWholeCalls(BestRun best) {
         List<Op> ops = best.ops();
-        StepGroups calls = simplicity.calls(ops);
+        StepGroups calls = simplicity.groupIntoCalls(ops);
         if (calls.overlaps() == 0) {
             return false;
         }
@@ -58,7 +58,7 @@ final class Reorder {
         for (int end = 1; end <= ops.size(); end++) {
             boolean blockEndsHere = end == ops.size() || !callOfStep.get(end).equals(callOfStep.get(from));
             if (blockEndsHere) {
-                if (end - from > 1 && moveAnywhere(best, from, end)) {
+                if (end - from > 1 && moveBlockAnywhere(best, from, end)) {
                     return true;
                 }
                 from = end;
@@ -67,7 +67,7 @@ final class Reorder {
         return false;
     }
 
-    private static boolean moveAnywhere(ShortestRun best, int from, int end) {
+    private static boolean moveBlockAnywhere(BestRun best, int from, int end) {
         List<Op> ops = best.ops();
         for (int to = 0; to <= ops.size() - (end - from); to++) {
             List<Op> candidate = new ArrayList<>(ops);

@@ -4,10 +4,10 @@ package dev.pagetwin.checker.jqwik;
  * The one line that a test prints. Its name and seed come before the test runs, so that a killed run can be repeated.
  * Its progress and its verdict follow on the same line. jqwik runs one test at a time.
  */
-final class TestLine {
+final class ConsoleStatusLine {
     private static boolean isOpen;
 
-    private TestLine() {}
+    private ConsoleStatusLine() {}
 
     /** Begins the line, unless the running test has done so. */
     static synchronized void begin(String test) {
