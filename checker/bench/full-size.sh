@@ -10,4 +10,4 @@ classes=${CLASSPATH:-$("$(dirname "$0")/classpath.sh")}
 echo "load: $(cut -d' ' -f1-3 /proc/loadavg)"
 # No page fault of the host and no wait for the JIT compiler may count as time, and no dead object as heap.
 exec java -Xms6g -Xmx6g -Xmn3g -XX:+UseSerialGC -XX:+AlwaysPreTouch -Xbatch -XX:MarkSweepDeadRatio=0 -cp "$classes" \
-  dev.pagetwin.checker.bench.fullsize.Growth "$@"
+  dev.pagetwin.checker.bench.fullsize.FullSizeBenchmark "$@"

@@ -6,4 +6,4 @@ set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 classes=${CLASSPATH:-$("$root/checker/bench/classpath.sh")}
 exec java -XX:+UseSerialGC -Xmn400m "-Dpagetwin.root=$root" -cp "$classes" \
-  dev.pagetwin.checker.bench.seeded.WithheldFiles "${1:?expected a seed}" "${2:-}"
+  dev.pagetwin.checker.bench.seeded.SeededBugSearchScore "${1:?expected a seed}" "${2:-}"

@@ -6,8 +6,8 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * The benchmark's workload: one process of a given size, on which one mm operation is run. The benchmark calls such an
- * operation a path. Use {@link #prepare} first, and then {@link #run}, which is the part to time.
+ * The benchmark's workload: one process of a given size, on which one mm operation is run. Use {@link #prepare} first,
+ * and then {@link #run}, which is the part to time.
  *
  * <p>The first tenth of the pages is in a PROT_MTE VMA, with tags that change every 8 granules. There are two layouts.
  * A fresh process is faulted in sequentially, so its PFNs and swap slots are consecutive. An aged one is faulted in and
@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
  */
 final class BenchmarkProcess {
     /** The mm operations that the benchmark can time. */
-    static final List<String> PATHS =
+    static final List<String> OPERATIONS =
             List.of("populate", "fork", "exit", "munmap", "mprotect", "mremap", "swap-out", "swap-in", "swapoff");
 
     /** The number of 16-byte granules in a page of 4 KiB. Each granule has its own memory tag (arm64 MTE). */
@@ -36,21 +36,21 @@ final class BenchmarkProcess {
     private static final int GRANULES_PER_TAG_RUN = 8;
 
     /** The implementation that performs the operations. */
-    private final Side side;
+    private final Side manager;
 
     private final int pages;
     private final int taggedPages;
-    private final boolean aged;
+    private final boolean isAged;
     private final RandomGenerator random = new SplittableRandom(1);
 
-    BenchmarkProcess(Side side, int pages, boolean aged) {
-        this.side = side;
+    BenchmarkProcess(Side manager, int pages, boolean isAged) {
+        this.manager = manager;
         this.pages = pages;
         this.taggedPages = pages / 10;
-        this.aged = aged;
+        this.isAged = isAged;
     }
 
-    private int[] shuffled() {
+    private int[] shuffledAddresses() {
         int[] order = IntStream.range(0, pages).toArray();
         for (int i = pages - 1; i > 0; i--) {
             int j = random.nextInt(i + 1);
@@ -62,24 +62,24 @@ final class BenchmarkProcess {
     }
 
     private void populate() {
-        if (!aged) {
-            side.populate(PARENT, FIRST_VA, pages, FIRST_PFN, PAGE_DATA);
+        if (!isAged) {
+            manager.populate(PARENT, FIRST_VA, pages, FIRST_PFN, PAGE_DATA);
             return;
         }
-        int[] order = shuffled();
+        int[] order = shuffledAddresses();
         for (int i = 0; i < pages; i++) {
-            side.populate(PARENT, order[i], /* len= */ 1, i, PAGE_DATA);
+            manager.populate(PARENT, order[i], /* len= */ 1, i, PAGE_DATA);
         }
     }
 
     private void swapOut() {
-        if (!aged) {
-            side.swapOut(PARENT, FIRST_VA, pages, FIRST_SLOT);
+        if (!isAged) {
+            manager.swapOut(PARENT, FIRST_VA, pages, FIRST_SLOT);
             return;
         }
-        int[] order = shuffled();
+        int[] order = shuffledAddresses();
         for (int i = 0; i < pages; i++) {
-            side.swapOut(PARENT, order[i], /* len= */ 1, i);
+            manager.swapOut(PARENT, order[i], /* len= */ 1, i);
         }
     }
 
@@ -89,51 +89,51 @@ final class BenchmarkProcess {
     }
 
     /** Sets up the state that the operation needs. */
-    void prepare(String path) {
-        side.mmap(PARENT, FIRST_VA, taggedPages, /* mte= */ true);
-        side.mmap(PARENT, taggedPages, pages - taggedPages, /* mte= */ false);
-        if (path.equals("populate")) {
+    void prepare(String operation) {
+        manager.mmap(PARENT, FIRST_VA, taggedPages, /* mte= */ true);
+        manager.mmap(PARENT, taggedPages, pages - taggedPages, /* mte= */ false);
+        if (operation.equals("populate")) {
             return;
         }
         populate();
-        side.tag(PARENT, FIRST_VA, taggedPages);
-        switch (path) {
-            case "exit" -> side.fork(PARENT, CHILD);
+        manager.tag(PARENT, FIRST_VA, taggedPages);
+        switch (operation) {
+            case "exit" -> manager.fork(PARENT, CHILD);
             case "swap-in", "swapoff" -> swapOut();
             default -> {}
         }
     }
 
-    void run(String path) {
-        switch (path) {
-            case "populate" -> side.populate(PARENT, FIRST_VA, pages, FIRST_PFN, PAGE_DATA);
-            case "fork" -> side.fork(PARENT, CHILD);
-            case "exit" -> side.exit(CHILD);
-            case "munmap" -> side.munmap(PARENT, FIRST_VA, pages);
+    void run(String operation) {
+        switch (operation) {
+            case "populate" -> manager.populate(PARENT, FIRST_VA, pages, FIRST_PFN, PAGE_DATA);
+            case "fork" -> manager.fork(PARENT, CHILD);
+            case "exit" -> manager.exit(CHILD);
+            case "munmap" -> manager.munmap(PARENT, FIRST_VA, pages);
             case "mprotect" -> {
-                side.mprotect(PARENT, FIRST_VA, taggedPages, /* mte= */ true);
-                side.mprotect(PARENT, taggedPages, pages - taggedPages, /* mte= */ false);
+                manager.mprotect(PARENT, FIRST_VA, taggedPages, /* mte= */ true);
+                manager.mprotect(PARENT, taggedPages, pages - taggedPages, /* mte= */ false);
             }
             case "mremap" -> {
-                side.mremap(PARENT, FIRST_VA, taggedPages, pages);
-                side.mremap(PARENT, taggedPages, pages - taggedPages, pages + taggedPages);
+                manager.mremap(PARENT, FIRST_VA, taggedPages, pages);
+                manager.mremap(PARENT, taggedPages, pages - taggedPages, pages + taggedPages);
             }
-            case "swap-out" -> side.swapOut(PARENT, FIRST_VA, pages, FIRST_SLOT);
-            case "swap-in" -> side.swapIn(PARENT, FIRST_VA, pages, FIRST_PFN);
-            case "swapoff" -> side.swapoff(FIRST_PFN);
-            default -> throw new IllegalArgumentException(path);
+            case "swap-out" -> manager.swapOut(PARENT, FIRST_VA, pages, FIRST_SLOT);
+            case "swap-in" -> manager.swapIn(PARENT, FIRST_VA, pages, FIRST_PFN);
+            case "swapoff" -> manager.swapoff(FIRST_PFN);
+            default -> throw new IllegalArgumentException(operation);
         }
     }
 
     /** Describes what is mapped at one of the {@link #addressCount} addresses, to compare two implementations. */
     String describeAddress(int index) {
         int addressesPerProcess = 2 * pages;
-        return side.describe(index / addressesPerProcess, index % addressesPerProcess);
+        return manager.describe(index / addressesPerProcess, index % addressesPerProcess);
     }
 
     /**
-     * The number of addresses that a path may touch. There are two processes, and each has two ranges of {@code pages}
-     * addresses: the mapped range, and the range that mremap moves it to.
+     * The number of addresses that an operation may touch. There are two processes, and each has two ranges of
+     * {@code pages} addresses: the mapped range, and the range that mremap moves it to.
      */
     int addressCount() {
         return 4 * pages;

@@ -13,8 +13,8 @@ import java.util.function.ToLongFunction;
  * The main class behind {@code full-size.sh}. It compares the time and heap of two implementations, for processes of
  * several sizes: the reference ("packed", as it uses arrays of primitives) and {@link PlainKernel} ("plain").
  *
- * <p>It first checks both against the specification on a small process. Then it prints a row for each size and path,
- * where a path is an mm operation such as fork or swap-out. {@link BenchmarkProcess} describes the workload.
+ * <p>It first checks both against the specification on a small process. Then it prints a row for each size and each mm
+ * operation, such as fork or swap-out. {@link BenchmarkProcess} describes the workload.
  *
  * <p>Wall time would need a quiet machine. So this class alternates between the two implementations, and reads the
  * thread's CPU time. That leaves out other processes, but also the garbage collector.
@@ -35,61 +35,61 @@ public final class Growth {
     private static final IntFunction<Side> PLAIN = pages -> new PlainKernel();
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
-    /** The CPU time of one run of a path, and the live heap after that run. */
+    /** The CPU time of one run of an operation, and the live heap after that run. */
     private record Sample(long nanos, long heapBytes) {}
 
     private Growth() {}
 
     /**
-     * Takes the layout ({@code fresh} or {@code aged}), the sizes in MiB with commas between them, and the paths.
-     * Without paths, it runs all.
+     * Takes the layout ({@code fresh} or {@code aged}), the sizes in MiB with commas between them, and the operations.
+     * Without operations, it runs all.
      *
      * @throws IllegalStateException if an implementation differs from the specification, or a run takes no measurable
      *     time
      */
     public static void main(String[] args) {
-        List<String> paths = args.length > 2 ? List.of(args).subList(2, args.length) : BenchmarkProcess.PATHS;
-        if (args.length < 2
-                || !args[0].matches("fresh|aged")
-                || !args[1].matches(SIZE_LIST)
-                || !BenchmarkProcess.PATHS.containsAll(paths)) {
+        List<String> operations = args.length > 2 ? List.of(args).subList(2, args.length) : BenchmarkProcess.OPERATIONS;
+        boolean hasLayoutAndSizes = args.length >= 2 && args[0].matches("fresh|aged") && args[1].matches(SIZE_LIST);
+        if (!hasLayoutAndSizes || !BenchmarkProcess.OPERATIONS.containsAll(operations)) {
             System.err.println("full-size.sh: found '" + String.join(" ", args)
-                    + "', expected fresh or aged, sizes in MiB such as 256,1024, and any of " + BenchmarkProcess.PATHS);
+                    + "', expected fresh or aged, sizes in MiB such as 256,1024, and any of " + BenchmarkProcess.OPERATIONS);
             System.exit(2);
         }
-        boolean aged = args[0].equals("aged");
-        System.out.printf(Locale.ROOT, "the implementations agree on %,d addresses%n", verify());
+        boolean isAged = args[0].equals("aged");
+        System.out.printf(Locale.ROOT, "the implementations agree on %,d addresses%n", compareWithSpecification());
         System.out.println("                       CPU ns per page         plain/packed       heap MiB");
         System.out.println("path            MiB    packed    plain   median    min    max  packed   plain");
-        for (String path : paths) {
-            warmUp(PACKED, path, aged);
-            warmUp(PLAIN, path, aged);
+        for (String operation : operations) {
+            warmUp(PACKED, operation, isAged);
+            warmUp(PLAIN, operation, isAged);
             for (String mib : args[1].split(",")) {
-                printRow(path, Integer.parseInt(mib), aged);
+                printRow(operation, Integer.parseInt(mib), isAged);
             }
         }
     }
 
     /**
-     * Compares both implementations with the specification after each path. Returns the number of addresses compared.
+     * Compares both implementations with the specification after each operation.
+     *
+     * @return the number of addresses compared
      */
-    private static int verify() {
+    private static int compareWithSpecification() {
         int addresses = 0;
-        for (String path : BenchmarkProcess.PATHS) {
-            addresses += verify(path, /* aged= */ false) + verify(path, /* aged= */ true);
+        for (String operation : BenchmarkProcess.OPERATIONS) {
+            addresses += compareWithSpecification(operation, /* isAged= */ false) + compareWithSpecification(operation, /* isAged= */ true);
         }
         return addresses;
     }
 
-    private static int verify(String path, boolean aged) {
-        BenchmarkProcess expected = prepareProcess(SpecSide::new, path, COMPARED_PAGES, aged);
-        expected.run(path);
-        for (IntFunction<Side> side : List.of(PACKED, PLAIN)) {
-            BenchmarkProcess found = prepareProcess(side, path, COMPARED_PAGES, aged);
-            found.run(path);
+    private static int compareWithSpecification(String operation, boolean isAged) {
+        BenchmarkProcess expected = prepareProcess(SpecSide::new, operation, COMPARED_PAGES, isAged);
+        expected.run(operation);
+        for (IntFunction<Side> newManager : List.of(PACKED, PLAIN)) {
+            BenchmarkProcess found = prepareProcess(newManager, operation, COMPARED_PAGES, isAged);
+            found.run(operation);
             for (int i = 0; i < expected.addressCount(); i++) {
                 if (!found.describeAddress(i).equals(expected.describeAddress(i))) {
-                    throw new IllegalStateException(path + " at " + i + ": found " + found.describeAddress(i)
+                    throw new IllegalStateException(operation + " at " + i + ": found " + found.describeAddress(i)
                             + ", expected " + expected.describeAddress(i));
                 }
             }
@@ -97,23 +97,23 @@ public final class Growth {
         return expected.addressCount();
     }
 
-    /** Repeats a path on a small process, so that the JIT compiler has optimised it before the first measurement. */
-    private static void warmUp(IntFunction<Side> side, String path, boolean aged) {
+    /** Repeats an operation on a small process, so that the JIT compiler optimises it before it is measured. */
+    private static void warmUp(IntFunction<Side> newManager, String operation, boolean isAged) {
         long end = THREADS.getCurrentThreadCpuTime() + WARM_UP_NANOS;
         while (THREADS.getCurrentThreadCpuTime() < end) {
-            prepareProcess(side, path, WARM_UP_PAGES, aged).run(path);
+            prepareProcess(newManager, operation, WARM_UP_PAGES, isAged).run(operation);
         }
     }
 
-    private static void printRow(String path, int mib, boolean aged) {
+    private static void printRow(String operation, int mib, boolean isAged) {
         int pages = mib * PAGES_PER_MIB;
         Sample[] packed = new Sample[ROUNDS];
         Sample[] plain = new Sample[ROUNDS];
         double[] ratios = new double[ROUNDS];
-        System.out.printf(Locale.ROOT, "%-10s %,8d", path, mib);
+        System.out.printf(Locale.ROOT, "%-10s %,8d", operation, mib);
         for (int round = 0; round < ROUNDS; round++) {
-            packed[round] = measure(PACKED, path, pages, aged);
-            plain[round] = measure(PLAIN, path, pages, aged);
+            packed[round] = measure(PACKED, operation, pages, isAged);
+            plain[round] = measure(PLAIN, operation, pages, isAged);
             ratios[round] = (double) plain[round].nanos() / packed[round].nanos();
         }
         Arrays.sort(ratios);
@@ -133,14 +133,14 @@ public final class Growth {
         return Arrays.stream(samples).mapToLong(quantity).sorted().toArray()[samples.length / 2];
     }
 
-    private static Sample measure(IntFunction<Side> side, String path, int pages, boolean aged) {
+    private static Sample measure(IntFunction<Side> newManager, String operation, int pages, boolean isAged) {
         long heapBefore = liveHeap();
-        BenchmarkProcess process = prepareProcess(side, path, pages, aged);
+        BenchmarkProcess process = prepareProcess(newManager, operation, pages, isAged);
         long start = THREADS.getCurrentThreadCpuTime();
-        process.run(path);
+        process.run(operation);
         long nanos = THREADS.getCurrentThreadCpuTime() - start;
         if (nanos <= 0) {
-            throw new IllegalStateException(path + ": found no CPU time, expected a finer clock or a larger size");
+            throw new IllegalStateException(operation + ": found no CPU time, expected a finer clock or a larger size");
         }
         long heapAfter = liveHeap();
         // Keep the process alive until here, or the collection in liveHeap() could free it before it is measured.
@@ -148,9 +148,9 @@ public final class Growth {
         return new Sample(nanos, heapAfter - heapBefore);
     }
 
-    private static BenchmarkProcess prepareProcess(IntFunction<Side> side, String path, int pages, boolean aged) {
-        BenchmarkProcess process = new BenchmarkProcess(side.apply(pages), pages, aged);
-        process.prepare(path);
+    private static BenchmarkProcess prepareProcess(IntFunction<Side> newManager, String operation, int pages, boolean isAged) {
+        BenchmarkProcess process = new BenchmarkProcess(newManager.apply(pages), pages, isAged);
+        process.prepare(operation);
         return process;
     }
 

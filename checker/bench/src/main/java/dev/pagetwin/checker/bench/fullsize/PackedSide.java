@@ -42,8 +42,8 @@ final class PackedSide implements Side {
 
     /** @throws IllegalStateException if the range is not writable and empty, or a frame is in use */
     @Override
-    public void populate(int mm, int va, int len, int page, int value) {
-        requireOk(kernel.bulk().populate(mm, Ids.vpn(va), len, Ids.pfn(page), value));
+    public void populate(int mm, int va, int len, int firstPfn, int value) {
+        requireOk(kernel.bulk().populate(mm, Ids.vpn(va), len, Ids.pfn(firstPfn), value));
     }
 
     /** @throws IllegalStateException if a page of the range is not mapped writable and tagged */
@@ -84,50 +84,60 @@ final class PackedSide implements Side {
 
     /** @throws IllegalStateException if the bulk call fails; a page that cannot be reclaimed is only skipped */
     @Override
-    public void swapOut(int mm, int va, int len, int slot) {
-        requireOk(kernel.bulk().swapOut(mm, Ids.vpn(va), len, Ids.slot(slot)));
+    public void swapOut(int mm, int va, int len, int firstSlot) {
+        requireOk(kernel.bulk().swapOut(mm, Ids.vpn(va), len, Ids.slot(firstSlot)));
     }
 
     /** @throws IllegalStateException if the bulk call fails; a page that is not swapped out is only skipped */
     @Override
-    public void swapIn(int mm, int va, int len, int page) {
-        requireOk(kernel.bulk().swapIn(mm, Ids.vpn(va), len, Ids.pfn(page)));
+    public void swapIn(int mm, int va, int len, int firstPfn) {
+        requireOk(kernel.bulk().swapIn(mm, Ids.vpn(va), len, Ids.pfn(firstPfn)));
     }
 
     /** @throws IllegalStateException if swap is off, or a page cannot be swapped in */
     @Override
-    public void swapoff(int page) {
-        requireOk(kernel.bulk().swapoff(/* device= */ 0, Ids.pfn(page)));
+    public void swapoff(int firstPfn) {
+        requireOk(kernel.bulk().swapoff(/* device= */ 0, Ids.pfn(firstPfn)));
     }
 
     @Override
-    public String describe(int mm, int place) {
+    public String describe(int mm, int va) {
         KernelView view = kernel.view();
-        int va = Ids.vpn(place);
+        int vpn = Ids.vpn(va);
         if (!view.alive(mm)) {
-            return "none";
+            return MappingText.NOTHING_MAPPED;
         }
-        if (view.pteSwap(mm, va)) {
-            int slot = view.pteSlot(mm, va);
-            byte[] tags = new byte[BenchmarkProcess.GRANULES];
-            // This also fills the array with the tags that a swap-in would restore.
-            boolean hasSavedTags = view.expectedTags(mm, va, slot, tags);
-            return "swap" + (PteCodec.swapExclusive(view.pte(mm, va)) ? " exclusive" : "") + " users="
-                    + view.users(slot) + " data=" + view.slotData(slot) + " tags="
-                    + (hasSavedTags ? TagDigits.tags(tags) : "none");
+        if (view.pteSwap(mm, vpn)) {
+            return describeSwapEntry(view, mm, va);
         }
-        if (PteCodec.isPresent(view.pte(mm, va))) {
-            int pfn = PteCodec.pfn(view.pte(mm, va));
-            byte[] tags = new byte[BenchmarkProcess.GRANULES];
-            for (int granule = 0; granule < tags.length; granule++) {
-                tags[granule] = (byte) view.tagMemory(pfn, granule);
-            }
-            return (PteCodec.prot(view.pte(mm, va)) == Prot.RW ? "rw" : "ro")
-                    + (PteCodec.isTagged(view.pte(mm, va)) ? " tagged" : "")
-                    + (view.pteDirty(mm, va) ? " dirty" : "") + " refs=" + view.refcount(pfn) + " maps="
-                    + view.mapcount(pfn) + " data=" + view.data(pfn) + (view.anonExclusive(pfn) ? " exclusive" : "")
-                    + " tags=" + (view.tagState(pfn) == TagState.TAGGED ? TagDigits.tags(tags) : "none");
+        if (PteCodec.isPresent(view.pte(mm, vpn))) {
+            return describePresentPte(view, mm, va);
         }
-        return "none";
+        return MappingText.NOTHING_MAPPED;
+    }
+
+    private static String describeSwapEntry(KernelView view, int mm, int va) {
+        int vpn = Ids.vpn(va);
+        int slot = view.pteSlot(mm, vpn);
+        byte[] tags = new byte[BenchmarkProcess.GRANULES];
+        // This also fills the array with the tags that a swap-in would restore.
+        boolean hasSavedTags = view.expectedTags(mm, vpn, slot, tags);
+        boolean isExclusive = PteCodec.swapExclusive(view.pte(mm, vpn));
+        return MappingText.swapEntry(isExclusive, view.users(slot), view.slotData(slot), hasSavedTags ? tags : null);
+    }
+
+    private static String describePresentPte(KernelView view, int mm, int va) {
+        int vpn = Ids.vpn(va);
+        long pte = view.pte(mm, vpn);
+        int pfn = PteCodec.pfn(pte);
+        byte[] tagMemory = new byte[BenchmarkProcess.GRANULES];
+        for (int granule = 0; granule < tagMemory.length; granule++) {
+            tagMemory[granule] = (byte) view.tagMemory(pfn, granule);
+        }
+        byte[] tags = view.tagState(pfn) == TagState.TAGGED ? tagMemory : null;
+        boolean isWritable = PteCodec.prot(pte) == Prot.RW;
+        return MappingText.presentPte(isWritable, PteCodec.isTagged(pte), view.pteDirty(mm, vpn))
+                + MappingText.page(
+                        view.refcount(pfn), view.mapcount(pfn), view.data(pfn), view.anonExclusive(pfn), tags);
     }
 }

@@ -38,10 +38,9 @@ import dev.pagetwin.spec.state.Va;
  * slow to be worth timing. {@link Growth} runs it on a small process, to check that the timed implementations give the
  * right result.
  *
- * <p>{@link Side} is the interface of the memory managers that the benchmark compares. {@code mm} is a process,
- * {@code va} a virtual page, and {@code len} a number of pages. {@code page} and {@code slot} are the first of the
- * consecutive free page frames or swap slots that a call is to use. {@code Op.Alloc.OK} tells a step that its
- * allocation succeeds.
+ * <p>{@code mm} is a process, {@code va} a virtual page, and {@code len} a number of pages. {@code firstPfn} and
+ * {@code firstSlot} are the first of the consecutive free page frames or swap slots that a call is to use.
+ * {@code Op.Alloc.OK} tells a step that its allocation succeeds.
  */
 final class SpecSide implements Side {
     /** The number of values that a memory tag (arm64's MTE) can have. */
@@ -89,9 +88,9 @@ final class SpecSide implements Side {
 
     /** Faults each page in for writing, and stores the value in it. */
     @Override
-    public void populate(int mm, int va, int len, int page, int value) {
+    public void populate(int mm, int va, int len, int firstPfn, int value) {
         for (int i = 0; i < len; i++) {
-            step(new Fault(MmId.of(mm), Va.of(va + i), /* write= */ true, Pfn.of(page + i)));
+            step(new Fault(MmId.of(mm), Va.of(va + i), /* write= */ true, Pfn.of(firstPfn + i)));
             step(new Store(MmId.of(mm), Va.of(va + i), value));
         }
     }
@@ -151,7 +150,7 @@ final class SpecSide implements Side {
 
     /** @throws IllegalStateException if a page is not present, or a step of reclaim does not succeed */
     @Override
-    public void swapOut(int mm, int va, int len, int slot) {
+    public void swapOut(int mm, int va, int len, int firstSlot) {
         for (int i = 0; i < len; i++) {
             Pte.Present entry = machine.mm(MmId.of(mm)).present(Va.of(va + i));
             if (entry == null) {
@@ -159,7 +158,7 @@ final class SpecSide implements Side {
             }
             Pfn page = entry.page();
             // Give the page a slot, replace its PTE with a swap entry, write the page, and free it.
-            step(new Reclaim.AddToSwap(page, SlotId.of(slot + i)));
+            step(new Reclaim.AddToSwap(page, SlotId.of(firstSlot + i)));
             step(new Reclaim.Unmap(MmId.of(mm), Va.of(va + i), Op.Alloc.OK, Op.Alloc.OK));
             step(new Reclaim.Writeback(page, Op.Alloc.OK));
             step(new Reclaim.Drop(page, /* busy= */ false));
@@ -167,20 +166,20 @@ final class SpecSide implements Side {
     }
 
     @Override
-    public void swapIn(int mm, int va, int len, int page) {
+    public void swapIn(int mm, int va, int len, int firstPfn) {
         for (int i = 0; i < len; i++) {
             // The three steps of a swap fault. The read bypasses the swap cache.
             step(new SwapIn.Lookup(MmId.of(mm), Va.of(va + i)));
-            step(new SwapIn.Read(MmId.of(mm), Pfn.of(page + i), /* bypass= */ true));
+            step(new SwapIn.Read(MmId.of(mm), Pfn.of(firstPfn + i), /* bypass= */ true));
             step(new SwapIn.Map(MmId.of(mm)));
         }
     }
 
     @Override
-    public void swapoff(int page) {
+    public void swapoff(int firstPfn) {
         SwapDeviceId device = SwapDeviceId.of(0);
         step(new Swapoff(device));
-        int nextFreePfn = page;
+        int nextFreePfn = firstPfn;
         for (MmId mm : machine.mms().keys()) {
             for (Va va : machine.bounds().vaIds()) {
                 if (machine.mm(mm).ptes().get(va) instanceof Pte.Swap swap) {
@@ -199,31 +198,31 @@ final class SpecSide implements Side {
     @Override
     public String describe(int mm, int va) {
         if (!machine.alive(MmId.of(mm))) {
-            return "none";
+            return MappingText.NOTHING_MAPPED;
         }
         Pte entry = machine.mm(MmId.of(mm)).ptes().get(Va.of(va));
         if (entry instanceof Pte.Swap swap) {
             // The data and tags that a swap-in from this slot would give.
             Page saved = ReportedMachine.content(machine, swap.slot());
-            return "swap" + (swap.exclusive() ? " exclusive" : "") + " users=" + machine.users(swap.slot()) + " data="
-                    + saved.data() + " tags=" + (saved.tagged() ? formatTags(saved.tags()) : "none");
+            byte[] tags = saved.tagged() ? toBytes(saved.tags()) : null;
+            return MappingText.swapEntry(swap.exclusive(), machine.users(swap.slot()), saved.data(), tags);
         }
         if (entry instanceof Pte.Present present) {
             Page page = machine.page(present.page());
-            return (present.prot() == Prot.RW ? "rw" : "ro") + (present.tagged() ? " tagged" : "")
-                    + (present.dirty() ? " dirty" : "") + " refs=" + machine.references(present.page()) + " maps="
-                    + machine.mappings(present.page()) + " data=" + page.data()
-                    + (page.exclusive() ? " exclusive" : "") + " tags="
-                    + (page.tagged() ? formatTags(page.tags()) : "none");
+            int references = machine.references(present.page());
+            int mappings = machine.mappings(present.page());
+            byte[] tags = page.tagged() ? toBytes(page.tags()) : null;
+            return MappingText.presentPte(present.prot() == Prot.RW, present.tagged(), present.dirty())
+                    + MappingText.page(references, mappings, page.data(), page.exclusive(), tags);
         }
-        return "none";
+        return MappingText.NOTHING_MAPPED;
     }
 
-    private static String formatTags(Tags tags) {
+    private static byte[] toBytes(Tags tags) {
         byte[] values = new byte[tags.granules()];
         for (int i = 0; i < values.length; i++) {
             values[i] = (byte) tags.get(i);
         }
-        return TagDigits.tags(values);
+        return values;
     }
 }

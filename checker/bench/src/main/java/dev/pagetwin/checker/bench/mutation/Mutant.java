@@ -2,7 +2,12 @@ package dev.pagetwin.checker.bench.mutation;
 
 import org.pitest.mutationtest.engine.MutationDetails;
 
-/** One change of one instruction. Its number is its position among all mutants of the target. */
+/**
+ * The code under test with one instruction changed, such as {@code <=} for {@code <}.
+ *
+ * @param number the position in {@link Mutants#all}
+ * @param details the change, as the mutation testing library PIT describes it
+ */
 record Mutant(int number, MutationDetails details) {
     String className() {
         return details.getClassName().asJavaName();
@@ -25,7 +30,7 @@ record Mutant(int number, MutationDetails details) {
         return details.getMethod() + ": " + details.getDescription().replaceAll("(\\w+/)+", "");
     }
 
-    /** Whether the mutant lies in a package or class, whose name may lack its first parts. */
+    /** Whether the mutant lies in a package or class. The name may be any part of the full name between dots. */
     boolean isIn(String name) {
         return ("." + className().replace('$', '.') + ".").contains("." + name + ".");
     }

@@ -5,7 +5,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The verdict on a mutant.
+ * What the tests have found out about one {@link Mutant}: a row of the output of {@link MutationRun}.
  *
  * @param runs the number of tests that the mutant got
  * @param evidence the test that failed, and how; empty for a survivor
@@ -14,7 +14,9 @@ record MutantResult(Mutant mutant, Status status, int runs, String evidence) {
     static final String TSV_HEADER = "number\tfile\tline\tmutation\tstatus\truns\tevidence";
 
     enum Status {
+        /** A test has failed on the mutant. */
         KILLED,
+        /** The mutant has thrown an exception. */
         THREW,
         /** The mutant took far more work or memory than the original. */
         RAN_AWAY,
@@ -22,6 +24,7 @@ record MutantResult(Mutant mutant, Status status, int runs, String evidence) {
         NOT_RUN,
         /** The tests execute the instruction only with values for which the mutant does the same. */
         NO_DIFFERENCE,
+        /** All tests that the mutant got have passed. */
         SURVIVED;
 
         boolean isCrash() {

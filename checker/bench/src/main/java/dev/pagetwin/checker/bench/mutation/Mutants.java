@@ -2,6 +2,7 @@ package dev.pagetwin.checker.bench.mutation;
 
 import java.io.File;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import org.pitest.bytecode.analysis.ClassTree;
@@ -19,7 +20,10 @@ import org.pitest.mutationtest.engine.Mutater;
 import org.pitest.mutationtest.engine.MutationDetails;
 import org.pitest.mutationtest.engine.gregor.config.GregorEngineFactory;
 
-/** The classes of a package, and the mutants that PIT's default operators make of them. */
+/**
+ * The classes of a package, and their mutants: copies of a class with one instruction changed. The default operators of
+ * the mutation testing library PIT make the mutants, and {@link MutationAnalysis} runs the tests on them.
+ */
 final class Mutants {
     private final ClassByteArraySource source = ClassloaderByteArraySource.fromContext();
     private final Mutater mutater =
@@ -49,21 +53,20 @@ final class Mutants {
         List<File> roots = ClassPath.getClassPathElementsAsFiles().stream()
                 .filter(root -> !root.getName().equals("test-classes"))
                 .toList();
-        return new Mutants(new ClassPath(roots)
-                        .findClasses(name -> name.startsWith(target.packageName() + ".")
-                                && target.includes(name)
-                                && !name.endsWith("-info"))
-                        .stream()
-                        .distinct()
-                        .sorted()
-                        .toList());
+        Collection<String> classNames = new ClassPath(roots).findClasses(name -> isMutated(target, name));
+        return new Mutants(classNames.stream().distinct().sorted().toList());
+    }
+
+    private static boolean isMutated(MutationTarget target, String className) {
+        boolean isInPackage = className.startsWith(target.packageName() + ".");
+        return isInPackage && target.includes(className) && !className.endsWith("-info");
     }
 
     List<String> classNames() {
         return classNames;
     }
 
-    /** All mutants by number. Those of one class are neighbours. */
+    /** All mutants by number. The mutants of one class are neighbours. */
     List<Mutant> all() {
         return mutants;
     }

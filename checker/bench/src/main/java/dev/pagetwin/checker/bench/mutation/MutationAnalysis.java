@@ -23,7 +23,7 @@ import org.jacoco.core.analysis.IBundleCoverage;
  * <ol>
  *   <li>{@link #recordTests} runs every test once on the original code, with probes (inserted calls of
  *       {@link MutantProbes}). The probes record in which tests each mutant would behave differently.
- *   <li>{@link #judge(List, int, Consumer)} swaps in each mutant's class in turn, and runs those tests until one fails.
+ *   <li>{@link #testMutants} swaps in each mutant's class in turn, and runs those tests until one fails.
  * </ol>
  */
 final class MutationAnalysis {
@@ -56,10 +56,8 @@ final class MutationAnalysis {
             progress.accept("recording the " + group.tests().size() + " tests of " + group.name());
             List<RecordedTest> recorded = new ArrayList<>();
             for (MutationTarget.Test test : group.tests()) {
-                recorded.add(RecordedTest.of(
-                        group.name() + " #" + recorded.size(),
-                        test,
-                        mutants.all().size()));
+                String testName = group.name() + " #" + recorded.size();
+                recorded.add(RecordedTest.of(testName, test, mutants.all().size()));
             }
             groups.add(new RecordedGroup(recorded, group.isSampled()));
         }
@@ -71,14 +69,14 @@ final class MutationAnalysis {
         return coverage.result();
     }
 
-    /** Judges mutants, class by class. Each gets at most {@code maxRuns} tests of each group. */
-    void judge(List<Mutant> chosen, int maxRuns, Consumer<MutantResult> results) {
+    /** Tests mutants, class by class. Each gets at most {@code maxRuns} tests of each group. */
+    void testMutants(List<Mutant> chosen, int maxRuns, Consumer<MutantResult> results) {
         Map<String, List<Mutant>> byClass =
                 chosen.stream().collect(Collectors.groupingBy(Mutant::className, TreeMap::new, Collectors.toList()));
-        byClass.forEach((className, ofClass) -> {
+        byClass.forEach((className, mutantsOfClass) -> {
             Set<RecordedTest> failedTests = new LinkedHashSet<>();
-            for (Mutant mutant : ofClass) {
-                results.accept(judge(mutant, testsFor(mutant, maxRuns), failedTests));
+            for (Mutant mutant : mutantsOfClass) {
+                results.accept(testMutant(mutant, testsFor(mutant, maxRuns), failedTests));
             }
             restore(List.of(className));
             // These tests must pass again now. If not, a mutant has corrupted static state, and the later results are
@@ -90,7 +88,7 @@ final class MutationAnalysis {
     }
 
     /** Runs tests on one mutant until one fails, and adds that test to {@code failedTests}. */
-    private MutantResult judge(Mutant mutant, List<RecordedTest> tests, Set<RecordedTest> failedTests) {
+    private MutantResult testMutant(Mutant mutant, List<RecordedTest> tests, Set<RecordedTest> failedTests) {
         if (tests.isEmpty()) {
             boolean isReached = groups.stream().anyMatch(group -> group.reaches(mutant));
             return new MutantResult(mutant, isReached ? Status.NO_DIFFERENCE : Status.NOT_RUN, /* runs= */ 0, "");

@@ -40,18 +40,27 @@ record MutationReport(List<MutantResult> results, IBundleCoverage coverage, bool
         for (IPackageCoverage packageCoverage : packages) {
             sortedByName(packageCoverage.getSourceFiles()).forEach(file -> printUncovered(file, out));
         }
-        out.println("\nSurvivors:");
-        results.stream()
-                .filter(result -> result.status().isSurvivor())
-                .sorted(Comparator.comparing(
-                        MutantResult::mutant, Comparator.comparing(Mutant::file).thenComparing(Mutant::line)))
-                .forEach(result -> out.printf(
-                        "%s:%s: %s: %s%n",
-                        shortName(result.mutant().file()),
-                        result.mutant().line(),
-                        result.status().text(),
-                        result.mutant().description()));
+        printSurvivors(out);
         out.println();
+        printScoreTable(packages, out);
+    }
+
+    private void printSurvivors(PrintStream out) {
+        out.println("\nSurvivors:");
+        Comparator<Mutant> bySourceLine = Comparator.comparing(Mutant::file).thenComparing(Mutant::line);
+        List<MutantResult> survivors = results.stream()
+                .filter(result -> result.status().isSurvivor())
+                .sorted(Comparator.comparing(MutantResult::mutant, bySourceLine))
+                .toList();
+        for (MutantResult survivor : survivors) {
+            Mutant mutant = survivor.mutant();
+            String status = survivor.status().text();
+            out.printf("%s:%s: %s: %s%n", shortName(mutant.file()), mutant.line(), status, mutant.description());
+        }
+    }
+
+    /** Prints a row for each package, and a last row for all of them together. */
+    private void printScoreTable(List<IPackageCoverage> packages, PrintStream out) {
         out.printf(
                 ROW,
                 "package",
@@ -67,12 +76,10 @@ record MutationReport(List<MutantResult> results, IBundleCoverage coverage, bool
                 "score %");
         for (IPackageCoverage packageCoverage : packages) {
             String name = packageCoverage.getName().replace('/', '.');
-            printRow(
-                    packageCoverage,
-                    results.stream()
-                            .filter(result -> result.mutant().packageName().equals(name))
-                            .toList(),
-                    out);
+            List<MutantResult> resultsOfPackage = results.stream()
+                    .filter(result -> result.mutant().packageName().equals(name))
+                    .toList();
+            printRow(packageCoverage, resultsOfPackage, out);
         }
         printRow(coverage, results, out);
         out.println("Mutants that crashed, by an exception or a runaway, "

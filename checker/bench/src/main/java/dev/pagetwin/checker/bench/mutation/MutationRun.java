@@ -101,7 +101,7 @@ public final class MutationRun implements Callable<Integer> {
 
         List<MutantResult> results = new ArrayList<>();
         System.out.println(MutantResult.TSV_HEADER);
-        analysis.judge(chosen, maxRuns, result -> {
+        analysis.testMutants(chosen, maxRuns, result -> {
             System.out.println(result.tsv());
             results.add(result);
             if (results.size() % MUTANTS_PER_PROGRESS_LINE == 0) {

@@ -39,22 +39,25 @@ final class ProbeWriter {
             edits.add(() -> code.insertBefore(site, probe(mutant, site.getOpcode())));
         }
         for (MethodNode method : tree.rawNode().methods) {
-            InsnList code = method.instructions;
-            for (AbstractInsnNode site : code) {
-                // Method entries count too, since an endless loop may be in a caller that has no probes.
-                // Constructors get no probe, so that JaCoCo still recognizes and ignores the empty ones.
-                boolean entersMethod = site == code.getFirst() && !method.name.equals("<init>");
-                boolean jumpsBackward =
-                        site instanceof JumpInsnNode jump && code.indexOf(jump.label) < code.indexOf(jump);
-                if (entersMethod || jumpsBackward) {
-                    edits.add(() -> code.insertBefore(site, call("work", "")));
-                } else if (allocatesArray(site)) {
-                    edits.add(() -> code.insertBefore(site, call("allocate", "I", Opcodes.DUP)));
-                }
-            }
+            addCostProbeEdits(method, edits);
         }
         edits.forEach(Runnable::run);
         return bytes(tree);
+    }
+
+    private static void addCostProbeEdits(MethodNode method, List<Runnable> edits) {
+        InsnList code = method.instructions;
+        for (AbstractInsnNode site : code) {
+            // Method entries count too, since an endless loop may be in a caller that has no probes.
+            // Constructors get no probe, so that JaCoCo still recognizes and ignores the empty ones.
+            boolean entersMethod = site == code.getFirst() && !method.name.equals("<init>");
+            boolean jumpsBackward = site instanceof JumpInsnNode jump && code.indexOf(jump.label) < code.indexOf(jump);
+            if (entersMethod || jumpsBackward) {
+                edits.add(() -> code.insertBefore(site, call("work", /* parameterTypes= */ "")));
+            } else if (allocatesArray(site)) {
+                edits.add(() -> code.insertBefore(site, call("allocate", /* parameterTypes= */ "I", Opcodes.DUP)));
+            }
+        }
     }
 
     static byte[] bytes(ClassTree tree) {

@@ -7,7 +7,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 
-/** The recorded tests of one {@link MutationTarget.Group}. It orders them, and picks those to run on each mutant. */
+/**
+ * The recorded tests of one {@link MutationTarget.Group}. This class orders them, and picks those that
+ * {@link MutationAnalysis} runs on each mutant. A mutant <em>differs</em> in a test if its changed instruction would
+ * have given another result there than the original.
+ */
 final class RecordedGroup {
     /** This many tests are picked for a mutant regardless of their cost. */
     private static final int MIN_RUNS = 3;

@@ -76,13 +76,19 @@ public final class ChainScore {
                 System.out.println(testedBug.id() + "\t" + testedSeed + "\t" + result);
             }
         }
-        Collections.sort(shrunkLengths);
-        System.err.println("found " + shrunkLengths.size() + " of " + bugs.size() * seeds.size()
-                + (shrunkLengths.isEmpty()
-                        ? ""
-                        : ", shrunk to a median of " + shrunkLengths.get(shrunkLengths.size() / 2)
-                                + " actions, and at most " + Collections.max(shrunkLengths)));
+        System.err.println(totalsLine(shrunkLengths, bugs.size() * seeds.size()));
         System.exit(shrunkLengths.isEmpty() ? 1 : 0);
+    }
+
+    /** @param shrunkLengths the number of actions in the shrunk chain of each search that has found its bug */
+    private static String totalsLine(List<Integer> shrunkLengths, int searches) {
+        String found = "found " + shrunkLengths.size() + " of " + searches;
+        if (shrunkLengths.isEmpty()) {
+            return found;
+        }
+        List<Integer> sorted = shrunkLengths.stream().sorted().toList();
+        int median = sorted.get(sorted.size() / 2);
+        return found + ", shrunk to a median of " + median + " actions, and at most " + Collections.max(sorted);
     }
 
     /**

@@ -13,9 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Measures how many seeded bugs a default {@code check} finds without help. That search normally also starts runs from
- * the committed counterexamples of all seeded bugs, which makes these bugs easy to find. So here the counterexample of
- * the bug under test is withheld.
+ * The main class behind {@code seeded-bugs.sh}. It measures how many seeded bugs (deliberate mistakes) a default
+ * {@code check} finds without help. That search normally also starts runs from the committed counterexamples of all
+ * seeded bugs, which makes these bugs easy to find. So here the counterexample of the bug under test is withheld.
  */
 public final class WithheldFiles {
     private WithheldFiles() {}
@@ -34,17 +34,23 @@ public final class WithheldFiles {
         System.out.println("bug\tfound in\tsteps");
         int found = 0;
         for (SeededBug bug : bugs) {
-            List<SeededBugRun> bugRuns = new ArrayList<>(SeededBugRun.committed());
-            bugRuns.remove(SeededBugs.ALL.indexOf(bug));
-            RunSchedule schedule = new RunSchedule(bug.design(), bug.compare(), Presets.forRandomTests(), bugRuns);
-            RandomSearch search = new RandomSearch(schedule, BatchWorkers.threads(1));
-            RandomSearch.Found failure = search.run(seed, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE);
-            found += failure == null ? 0 : 1;
-            System.out.println(
-                    bug.id() + "\t" + (failure == null ? "-" : failure.preset().name()) + "\t"
-                            + search.coverage().steps());
+            if (searchAndPrintRow(bug, seed)) {
+                found++;
+            }
         }
         System.err.println("seed " + seed + ": found " + found + " of " + bugs.size());
         System.exit(found == 0 ? 1 : 0);
+    }
+
+    /** Searches for a bug without its own counterexample. Returns whether the search has found it. */
+    private static boolean searchAndPrintRow(SeededBug bug, long seed) {
+        List<SeededBugRun> bugRuns = new ArrayList<>(SeededBugRun.committed());
+        bugRuns.remove(SeededBugs.ALL.indexOf(bug));
+        RunSchedule schedule = new RunSchedule(bug.design(), bug.compare(), Presets.forRandomTests(), bugRuns);
+        RandomSearch search = new RandomSearch(schedule, BatchWorkers.threads(1));
+        RandomSearch.Found failure = search.run(seed, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE);
+        String presetName = failure == null ? "-" : failure.preset().name();
+        System.out.println(bug.id() + "\t" + presetName + "\t" + search.coverage().steps());
+        return failure != null;
     }
 }

@@ -54,7 +54,7 @@ class MutationAnalysisTest {
         IBundleCoverage coverage =
                 analysis.recordTests(() -> List.of(new MutationTarget.Group("group", List.of(test))), line -> {});
         List<MutantResult> results = new ArrayList<>();
-        analysis.judge(mutants.all(), 1, results::add);
+        analysis.testMutants(mutants.all(), 1, results::add);
         return new MutationReport(results, coverage, /* crashesKill= */ false);
     }
 
