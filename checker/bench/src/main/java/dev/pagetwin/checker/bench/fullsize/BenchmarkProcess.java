@@ -36,14 +36,14 @@ final class BenchmarkProcess {
     private static final int GRANULES_PER_TAG_RUN = 8;
 
     /** The implementation that performs the operations. */
-    private final Side manager;
+    private final MemoryManager manager;
 
     private final int pages;
     private final int taggedPages;
     private final boolean isAged;
     private final RandomGenerator random = new SplittableRandom(1);
 
-    BenchmarkProcess(Side manager, int pages, boolean isAged) {
+    BenchmarkProcess(MemoryManager manager, int pages, boolean isAged) {
         this.manager = manager;
         this.pages = pages;
         this.taggedPages = pages / 10;
@@ -84,7 +84,7 @@ final class BenchmarkProcess {
     }
 
     /** The tag of a granule: an arbitrary pattern of the values 1 to 15, which differs between neighbouring pages. */
-    static int tag(int va, int granule) {
+    static int patternTagAt(int va, int granule) {
         return 1 + (va * 7 + granule / GRANULES_PER_TAG_RUN) % 15;
     }
 
@@ -96,7 +96,7 @@ final class BenchmarkProcess {
             return;
         }
         populate();
-        manager.tag(PARENT, FIRST_VA, taggedPages);
+        manager.setTagPattern(PARENT, FIRST_VA, taggedPages);
         switch (operation) {
             case "exit" -> manager.fork(PARENT, CHILD);
             case "swap-in", "swapoff" -> swapOut();

@@ -9,7 +9,7 @@ import java.util.Map;
 
 /**
  * The benchmark's baseline: a memory manager written in the obvious way, with hash maps and one object per page.
- * {@link Growth} times it against the reference implementation. {@link PlainMemory} holds its state, and
+ * {@link FullSizeBenchmark} times it against the reference implementation. {@link PlainMemory} holds its state, and
  * {@link PlainSwap} does its swapping.
  *
  * <p>For a fair comparison it keeps the same state and makes the same checks as the reference, even where the benchmark
@@ -19,7 +19,7 @@ import java.util.Map;
  * caller passes the first of the consecutive free page frames ({@code firstPfn}) or swap slots ({@code firstSlot}) that
  * a call is to use.
  */
-final class PlainKernel implements Side {
+final class PlainKernel implements MemoryManager {
     private final PlainMemory memory = new PlainMemory();
     private final PlainSwap swap = new PlainSwap(memory);
 
@@ -64,13 +64,13 @@ final class PlainKernel implements Side {
      * @throws IllegalStateException if a page of the range is not in a tagged VMA
      */
     @Override
-    public void tag(int mm, int va, int len) {
+    public void setTagPattern(int mm, int va, int len) {
         for (int i = va; i < va + len; i++) {
             require(memory.vmaAt(mm, i).mte());
             Present pte = (Present) memory.entryAt(mm, i);
             PlainPage page = memory.page(pte.pfn());
             for (int granule = 0; granule < page.tags.length; granule++) {
-                page.tags[granule] = (byte) BenchmarkProcess.tag(i, granule);
+                page.tags[granule] = (byte) BenchmarkProcess.patternTagAt(i, granule);
             }
         }
     }

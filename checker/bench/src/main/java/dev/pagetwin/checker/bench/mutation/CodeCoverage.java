@@ -61,7 +61,7 @@ public final class CodeCoverage {
                 }
             }
         }
-        return ProbeWriter.bytes(tree);
+        return ProbeWriter.toClassFile(tree);
     }
 
     private static InsnList loadFlags(int classNumber) {

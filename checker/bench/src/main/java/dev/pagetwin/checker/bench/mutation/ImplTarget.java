@@ -41,7 +41,7 @@ record ImplTarget(boolean byChains) implements MutationTarget {
     }
 
     @Override
-    public boolean crashesKill() {
+    public boolean crashCountsAsKill() {
         return true;
     }
 

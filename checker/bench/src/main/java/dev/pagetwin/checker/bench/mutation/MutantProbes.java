@@ -31,7 +31,7 @@ public final class MutantProbes {
         /**
          * Returns a generous limit for running a test on a mutant. This object is the test's cost on the original code.
          */
-        Cost limit() {
+        Cost limitForMutant() {
             return new Cost(2_000_000 + 20 * work, 20_000_000 + 4 * elements);
         }
     }
@@ -42,7 +42,7 @@ public final class MutantProbes {
     }
 
     /** The cost so far, given the limit that was last passed to {@link #limitTo}. */
-    static Cost spentOf(Cost limit) {
+    static Cost costSoFar(Cost limit) {
         return new Cost(limit.work() - workLeft, limit.elements() - elementsLeft);
     }
 

@@ -37,7 +37,7 @@ final class Mutants {
         MutationInterceptor filters = new CompoundMutationInterceptor(List.of(
                 new EquivalentReturnMutationFilter().createInterceptor(null), new RecordFilter(), new EnumFilter()));
         for (String name : classNames) {
-            filters.begin(ClassTree.fromBytes(original(name)));
+            filters.begin(ClassTree.fromBytes(originalClassFile(name)));
             filters.intercept(mutater.findMutations(ClassName.fromString(name)), mutater).stream()
                     .sorted(Comparator.comparing(MutationDetails::getId))
                     .forEachOrdered(details -> mutants.add(new Mutant(mutants.size(), details)));
@@ -77,11 +77,11 @@ final class Mutants {
                 .toList();
     }
 
-    byte[] original(String className) {
+    byte[] originalClassFile(String className) {
         return source.getBytes(className).orElseThrow();
     }
 
-    byte[] mutated(Mutant mutant) {
+    byte[] mutatedClassFile(Mutant mutant) {
         return mutater.getMutation(mutant.details().getId()).getBytes();
     }
 }

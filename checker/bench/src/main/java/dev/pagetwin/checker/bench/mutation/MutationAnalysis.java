@@ -46,7 +46,7 @@ final class MutationAnalysis {
         CodeCoverage coverage = new CodeCoverage();
         Map<String, byte[]> probed = new HashMap<>();
         for (String name : mutants.classNames()) {
-            byte[] withProbes = ProbeWriter.instrument(mutants.original(name), mutants.ofClass(name));
+            byte[] withProbes = ProbeWriter.instrument(mutants.originalClassFile(name), mutants.ofClass(name));
             probed.put(name, coverage.instrument(name, withProbes));
         }
         MutantProbes.startRecording(mutants.all().size());
@@ -57,7 +57,7 @@ final class MutationAnalysis {
             List<RecordedTest> recorded = new ArrayList<>();
             for (MutationTarget.Test test : group.tests()) {
                 String testName = group.name() + " #" + recorded.size();
-                recorded.add(RecordedTest.of(testName, test, mutants.all().size()));
+                recorded.add(RecordedTest.runAndRecord(testName, test, mutants.all().size()));
             }
             groups.add(new RecordedGroup(recorded, group.isSampled()));
         }
@@ -93,10 +93,10 @@ final class MutationAnalysis {
             boolean isReached = groups.stream().anyMatch(group -> group.reaches(mutant));
             return new MutantResult(mutant, isReached ? Status.NO_DIFFERENCE : Status.NOT_RUN, /* runs= */ 0, "");
         }
-        redefine.accept(Map.of(mutant.className(), withCostProbes(mutants.mutated(mutant))));
+        redefine.accept(Map.of(mutant.className(), withCostProbes(mutants.mutatedClassFile(mutant))));
         int runs = 0;
         for (RecordedTest test : tests) {
-            MutantResult result = test.judge(mutant, ++runs);
+            MutantResult result = test.runOnMutant(mutant, ++runs);
             if (!result.status().isSurvivor()) {
                 failedTests.add(test);
                 return result;
@@ -128,7 +128,7 @@ final class MutationAnalysis {
      */
     private void restore(List<String> classNames) {
         redefine.accept(classNames.stream()
-                .collect(Collectors.toMap(name -> name, name -> withCostProbes(mutants.original(name)))));
+                .collect(Collectors.toMap(name -> name, name -> withCostProbes(mutants.originalClassFile(name)))));
     }
 
     /** Adds only the probes that count calls, loop iterations and allocations, and so stop an endless loop. */

@@ -18,10 +18,10 @@ import org.jacoco.core.analysis.ISourceFileCoverage;
  * The text report of a mutation analysis: the lines that no test covers, the mutants that no test detected (the
  * survivors), and a table with the coverage and the mutation score of each package.
  *
- * @param crashesKill whether a mutant that throws or exceeds its work limit (a runaway) counts as detected (killed); if
+ * @param crashCountsAsKill whether a mutant that throws or exceeds its work limit (a runaway) counts as detected (killed); if
  *     not, the score ignores it
  */
-record MutationReport(List<MutantResult> results, IBundleCoverage coverage, boolean crashesKill) {
+record MutationReport(List<MutantResult> results, IBundleCoverage coverage, boolean crashCountsAsKill) {
     private static final String ROW = "%-22s %6s %7s %10s %8s %7s %8s %8s %14s %9s %8s%n";
 
     /** The percentage of the mutants that were killed; NaN if no mutant counts. */
@@ -30,7 +30,7 @@ record MutationReport(List<MutantResult> results, IBundleCoverage coverage, bool
     }
 
     private double score(List<MutantResult> rows) {
-        long killed = count(rows, status -> status == Status.KILLED || (crashesKill && status.isCrash()));
+        long killed = count(rows, status -> status == Status.KILLED || (crashCountsAsKill && status.isCrash()));
         return 100.0 * killed / (killed + count(rows, Status::isSurvivor));
     }
 
@@ -83,7 +83,7 @@ record MutationReport(List<MutantResult> results, IBundleCoverage coverage, bool
         }
         printRow(coverage, results, out);
         out.println("Mutants that crashed, by an exception or a runaway, "
-                + (crashesKill ? "count as killed." : "are left out of the score."));
+                + (crashCountsAsKill ? "count as killed." : "are left out of the score."));
     }
 
     private static void printUncovered(ISourceFileCoverage file, PrintStream out) {

@@ -93,10 +93,10 @@ public final class MutationRun implements Callable<Integer> {
 
     private MutationReport analyse(MutationTarget target) throws IOException, ClassNotFoundException {
         Mutants mutants = Mutants.of(target);
-        List<Mutant> chosen = choose(mutants.all());
-        say("chose " + chosen.size() + " of " + mutants.all().size() + " mutants");
+        List<Mutant> chosen = chooseMutants(mutants.all());
+        printMessage("chose " + chosen.size() + " of " + mutants.all().size() + " mutants");
         MutationAnalysis analysis = new MutationAnalysis(mutants, HotSwap::redefine);
-        IBundleCoverage coverage = analysis.recordTests(target::groups, MutationRun::say);
+        IBundleCoverage coverage = analysis.recordTests(target::groups, MutationRun::printMessage);
         long recordingMillis = cpuMillis();
 
         List<MutantResult> results = new ArrayList<>();
@@ -105,10 +105,10 @@ public final class MutationRun implements Callable<Integer> {
             System.out.println(result.tsv());
             results.add(result);
             if (results.size() % MUTANTS_PER_PROGRESS_LINE == 0) {
-                say("judged " + results.size() + " of " + chosen.size() + " mutants");
+                printMessage("judged " + results.size() + " of " + chosen.size() + " mutants");
             }
         });
-        MutationReport report = new MutationReport(results, coverage, target.crashesKill());
+        MutationReport report = new MutationReport(results, coverage, target.crashCountsAsKill());
         report.print(System.err);
         String perMutant = chosen.isEmpty()
                 ? ""
@@ -120,7 +120,7 @@ public final class MutationRun implements Callable<Integer> {
     /**
      * The mutants to judge: a random sample from the packages and classes of {@code --only}, in their original order.
      */
-    private List<Mutant> choose(List<Mutant> mutants) {
+    private List<Mutant> chooseMutants(List<Mutant> mutants) {
         for (String name : only) {
             require(
                     mutants.stream().anyMatch(mutant -> mutant.isIn(name)),
@@ -146,11 +146,11 @@ public final class MutationRun implements Callable<Integer> {
     }
 
     private static int reportAndReturn(int code, String message) {
-        say(message);
+        printMessage(message);
         return code;
     }
 
-    private static void say(String message) {
+    private static void printMessage(String message) {
         System.err.println("mutation.sh: " + message);
     }
 

@@ -17,7 +17,7 @@ interface MutationTarget {
     List<Group> groups();
 
     /** Whether a mutant that throws or runs away is killed. Otherwise it is left out of the score. */
-    boolean crashesKill();
+    boolean crashCountsAsKill();
 
     /** @param isSampled whether a mutant gets only some of the tests, since they are many and alike */
     record Group(String name, List<Test> tests, boolean isSampled) {

@@ -36,13 +36,13 @@ final class ProbeWriter {
                     .rawNode()
                     .instructions;
             AbstractInsnNode site = code.get(mutant.details().getInstructionIndex());
-            edits.add(() -> code.insertBefore(site, probe(mutant, site.getOpcode())));
+            edits.add(() -> code.insertBefore(site, mutantProbe(mutant, site.getOpcode())));
         }
         for (MethodNode method : tree.rawNode().methods) {
             addCostProbeEdits(method, edits);
         }
         edits.forEach(Runnable::run);
-        return bytes(tree);
+        return toClassFile(tree);
     }
 
     private static void addCostProbeEdits(MethodNode method, List<Runnable> edits) {
@@ -53,14 +53,14 @@ final class ProbeWriter {
             boolean entersMethod = site == code.getFirst() && !method.name.equals("<init>");
             boolean jumpsBackward = site instanceof JumpInsnNode jump && code.indexOf(jump.label) < code.indexOf(jump);
             if (entersMethod || jumpsBackward) {
-                edits.add(() -> code.insertBefore(site, call("work", /* parameterTypes= */ "")));
+                edits.add(() -> code.insertBefore(site, probeCall("work", /* parameterTypes= */ "")));
             } else if (allocatesArray(site)) {
-                edits.add(() -> code.insertBefore(site, call("allocate", /* parameterTypes= */ "I", Opcodes.DUP)));
+                edits.add(() -> code.insertBefore(site, probeCall("allocate", /* parameterTypes= */ "I", Opcodes.DUP)));
             }
         }
     }
 
-    static byte[] bytes(ClassTree tree) {
+    static byte[] toClassFile(ClassTree tree) {
         ClassWriter writer = new ClassWriter(ClassWriter.COMPUTE_MAXS);
         tree.rawNode().accept(writer);
         return writer.toByteArray();
@@ -76,11 +76,11 @@ final class ProbeWriter {
     }
 
     /**
-     * Builds the probe of a mutant. {@link #comparison} gives code that ends in a call, and this method pushes the
+     * Builds the probe of a mutant. {@link #operandComparison} gives code that ends in a call, and this method pushes the
      * mutant's number as the last argument of that call.
      */
-    private static InsnList probe(Mutant mutant, int opcode) {
-        InsnList code = comparison(mutant.details().getMutator(), opcode);
+    private static InsnList mutantProbe(Mutant mutant, int opcode) {
+        InsnList code = operandComparison(mutant.details().getMutator(), opcode);
         code.insertBefore(code.getLast(), new LdcInsnNode(mutant.number()));
         return code;
     }
@@ -92,28 +92,28 @@ final class ProbeWriter {
      * returns a constant differs only if the original returns something else. Any other mutant is assumed to differ
      * whenever it is reached.
      */
-    private static InsnList comparison(String mutator, int opcode) {
+    private static InsnList operandComparison(String mutator, int opcode) {
         if (mutator.contains("Boundary")) {
             // The jumps from IF_ICMPEQ on compare two ints. The jumps with lower opcodes compare one int with zero.
             boolean hasTwoOperands = opcode >= Opcodes.IF_ICMPEQ;
             return hasTwoOperands
-                    ? call("differsIfEqual", "III", Opcodes.DUP2)
-                    : call("differsIfEqual", "III", Opcodes.DUP, Opcodes.ICONST_0);
+                    ? probeCall("differsIfEqual", "III", Opcodes.DUP2)
+                    : probeCall("differsIfEqual", "III", Opcodes.DUP, Opcodes.ICONST_0);
         }
         if (mutator.contains("NullReturn")) {
-            return call("differsIfNotNull", "Ljava/lang/Object;I", Opcodes.DUP);
+            return probeCall("differsIfNotNull", "Ljava/lang/Object;I", Opcodes.DUP);
         }
         return switch (opcode) {
             case Opcodes.IRETURN ->
-                call(
+                probeCall(
                         "differsIfUnequal",
                         "III",
                         Opcodes.DUP,
                         mutator.contains("True") ? Opcodes.ICONST_1 : Opcodes.ICONST_0);
             // LCMP turns the long into an int, which is 0 only if the long is 0.
             case Opcodes.LRETURN ->
-                call("differsIfUnequal", "III", Opcodes.DUP2, Opcodes.LCONST_0, Opcodes.LCMP, Opcodes.ICONST_0);
-            default -> call("differs", "I");
+                probeCall("differsIfUnequal", "III", Opcodes.DUP2, Opcodes.LCONST_0, Opcodes.LCMP, Opcodes.ICONST_0);
+            default -> probeCall("differs", "I");
         };
     }
 
@@ -123,7 +123,7 @@ final class ProbeWriter {
      * @param parameterTypes the method's parameters as in a JVM descriptor, such as "III" for three ints
      * @param pushArguments the opcodes that push the arguments
      */
-    private static InsnList call(String name, String parameterTypes, int... pushArguments) {
+    private static InsnList probeCall(String name, String parameterTypes, int... pushArguments) {
         InsnList code = new InsnList();
         for (int opcode : pushArguments) {
             code.add(new InsnNode(opcode));

@@ -32,7 +32,7 @@ final class RecordedGroup {
         BitSet covered = new BitSet();
         for (RecordedTest test : cheapestFirst) {
             int before = covered.cardinality();
-            covered.or(test.differing());
+            covered.or(test.differingMutants());
             if (covered.cardinality() > before) {
                 tests.add(test);
             } else {
@@ -47,7 +47,7 @@ final class RecordedGroup {
     }
 
     boolean reaches(Mutant mutant) {
-        return tests.stream().anyMatch(test -> test.reached().get(mutant.number()));
+        return tests.stream().anyMatch(test -> test.reachedMutants().get(mutant.number()));
     }
 
     /**
@@ -60,7 +60,7 @@ final class RecordedGroup {
         for (RecordedTest test : tests) {
             boolean isAffordable = chosen.size() < MIN_RUNS || test.cost().work() <= workLeft;
             boolean fits = !isSampled || (chosen.size() < maxRuns && isAffordable);
-            if (fits && test.differing().get(mutant.number())) {
+            if (fits && test.differingMutants().get(mutant.number())) {
                 chosen.add(test);
                 workLeft -= test.cost().work();
             }

@@ -7,11 +7,11 @@ import java.util.BitSet;
 /**
  * A test that has passed on the original code, with what the {@link MutantProbes} recorded during that run.
  *
- * @param reached the numbers of the mutants whose instruction the test executes
- * @param differing the numbers of the mutants that may behave differently in this test
+ * @param reachedMutants the numbers of the mutants whose instruction the test executes
+ * @param differingMutants the numbers of the mutants that may behave differently in this test
  * @param cost the cost of the run, from which the limit for a mutant is derived
  */
-record RecordedTest(String name, MutationTarget.Test test, BitSet reached, BitSet differing, Cost cost) {
+record RecordedTest(String name, MutationTarget.Test test, BitSet reachedMutants, BitSet differingMutants, Cost cost) {
     /** A test has failed on the original code, so it can judge no mutant. */
     static final class FailsUnmutated extends RuntimeException {
         private static final long serialVersionUID = 1;
@@ -22,11 +22,11 @@ record RecordedTest(String name, MutationTarget.Test test, BitSet reached, BitSe
     }
 
     /** Runs a test with the probes recording. {@code mutants} is the number of all mutants. */
-    static RecordedTest of(String name, MutationTarget.Test test, int mutants) {
+    static RecordedTest runAndRecord(String name, MutationTarget.Test test, int mutants) {
         MutantProbes.startRecording(mutants);
         requirePass(name, test);
         return new RecordedTest(
-                name, test, MutantProbes.reached(), MutantProbes.differing(), MutantProbes.spentOf(Cost.UNLIMITED));
+                name, test, MutantProbes.reached(), MutantProbes.differing(), MutantProbes.costSoFar(Cost.UNLIMITED));
     }
 
     static void requirePass(String name, MutationTarget.Test test) {
@@ -38,8 +38,8 @@ record RecordedTest(String name, MutationTarget.Test test, BitSet reached, BitSe
     }
 
     /** Runs the test on the mutant that is swapped in. */
-    MutantResult judge(Mutant mutant, int runNumber) {
-        MutantProbes.limitTo(cost.limit());
+    MutantResult runOnMutant(Mutant mutant, int runNumber) {
+        MutantProbes.limitTo(cost.limitForMutant());
         Status status;
         String failure;
         try {

@@ -56,7 +56,7 @@ final class SpecTarget implements MutationTarget {
 
     /** False: an exception does expose a mutant, but says nothing about the strength of the invariants. */
     @Override
-    public boolean crashesKill() {
+    public boolean crashCountsAsKill() {
         return false;
     }
 

@@ -60,8 +60,8 @@ public final class ChainScore {
         JQWIK_LOG.setLevel(Level.WARNING);
         List<String> seeds = List.of(arguments[0].split(","));
         List<SeededBug> bugs = arguments[1].matches("\\d+")
-                ? draw(Integer.parseInt(arguments[1]), Long.parseLong(seeds.get(0)))
-                : Stream.of(arguments).skip(1).map(ChainScore::named).toList();
+                ? drawBugs(Integer.parseInt(arguments[1]), Long.parseLong(seeds.get(0)))
+                : Stream.of(arguments).skip(1).map(ChainScore::bugNamed).toList();
         List<Integer> shrunkLengths = new ArrayList<>();
         System.out.println("bug\tseed\tfailed in try\tactions\tshrunk chain");
         for (SeededBug testedBug : bugs) {
@@ -95,14 +95,14 @@ public final class ChainScore {
      * Draws bugs at random. The bugs of SPARC ADI (memory tagging on SPARC) are left out. They share one design, so a
      * failure could come from another bug than the drawn bug.
      */
-    private static List<SeededBug> draw(int count, long drawSeed) {
+    private static List<SeededBug> drawBugs(int count, long drawSeed) {
         List<SeededBug> bugs = new ArrayList<>(SeededBugs.ALL);
         bugs.removeIf(candidate -> candidate.category().equals("adi"));
         Collections.shuffle(bugs, new Random(drawSeed));
         return bugs.stream().limit(count).toList();
     }
 
-    private static SeededBug named(String id) {
+    private static SeededBug bugNamed(String id) {
         SeededBug named = SeededBugs.named(id);
         if (named == null) {
             System.err.println("chains.sh: found '" + id + "', expected a seeded bug; see pagetwin list bugs");

@@ -19,7 +19,7 @@ import java.util.function.ToLongFunction;
  * <p>Wall time would need a quiet machine. So this class alternates between the two implementations, and reads the
  * thread's CPU time. That leaves out other processes, but also the garbage collector.
  */
-public final class Growth {
+public final class FullSizeBenchmark {
     private static final int PAGES_PER_MIB = 256;
     private static final int WARM_UP_PAGES = 16 * PAGES_PER_MIB;
     private static final long WARM_UP_NANOS = 1_500_000_000L;
@@ -30,15 +30,15 @@ public final class Growth {
     private static final String SIZE_LIST = "[1-9]\\d{0,4}(,[1-9]\\d{0,4})*";
 
     private static final int COMPARED_PAGES = 40;
-    private static final IntFunction<Side> PACKED =
-            pages -> new PackedSide(/* frames= */ pages, /* vas= */ 2 * pages, /* slots= */ pages);
-    private static final IntFunction<Side> PLAIN = pages -> new PlainKernel();
+    private static final IntFunction<MemoryManager> PACKED =
+            pages -> new PackedMemoryManager(/* frames= */ pages, /* vas= */ 2 * pages, /* slots= */ pages);
+    private static final IntFunction<MemoryManager> PLAIN = pages -> new PlainKernel();
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
     /** The CPU time of one run of an operation, and the live heap after that run. */
     private record Sample(long nanos, long heapBytes) {}
 
-    private Growth() {}
+    private FullSizeBenchmark() {}
 
     /**
      * Takes the layout ({@code fresh} or {@code aged}), the sizes in MiB with commas between them, and the operations.
@@ -82,9 +82,9 @@ public final class Growth {
     }
 
     private static int compareWithSpecification(String operation, boolean isAged) {
-        BenchmarkProcess expected = prepareProcess(SpecSide::new, operation, COMPARED_PAGES, isAged);
+        BenchmarkProcess expected = prepareProcess(SpecMemoryManager::new, operation, COMPARED_PAGES, isAged);
         expected.run(operation);
-        for (IntFunction<Side> newManager : List.of(PACKED, PLAIN)) {
+        for (IntFunction<MemoryManager> newManager : List.of(PACKED, PLAIN)) {
             BenchmarkProcess found = prepareProcess(newManager, operation, COMPARED_PAGES, isAged);
             found.run(operation);
             for (int i = 0; i < expected.addressCount(); i++) {
@@ -98,7 +98,7 @@ public final class Growth {
     }
 
     /** Repeats an operation on a small process, so that the JIT compiler optimises it before it is measured. */
-    private static void warmUp(IntFunction<Side> newManager, String operation, boolean isAged) {
+    private static void warmUp(IntFunction<MemoryManager> newManager, String operation, boolean isAged) {
         long end = THREADS.getCurrentThreadCpuTime() + WARM_UP_NANOS;
         while (THREADS.getCurrentThreadCpuTime() < end) {
             prepareProcess(newManager, operation, WARM_UP_PAGES, isAged).run(operation);
@@ -133,7 +133,7 @@ public final class Growth {
         return Arrays.stream(samples).mapToLong(quantity).sorted().toArray()[samples.length / 2];
     }
 
-    private static Sample measure(IntFunction<Side> newManager, String operation, int pages, boolean isAged) {
+    private static Sample measure(IntFunction<MemoryManager> newManager, String operation, int pages, boolean isAged) {
         long heapBefore = liveHeap();
         BenchmarkProcess process = prepareProcess(newManager, operation, pages, isAged);
         long start = THREADS.getCurrentThreadCpuTime();
@@ -148,7 +148,7 @@ public final class Growth {
         return new Sample(nanos, heapAfter - heapBefore);
     }
 
-    private static BenchmarkProcess prepareProcess(IntFunction<Side> newManager, String operation, int pages, boolean isAged) {
+    private static BenchmarkProcess prepareProcess(IntFunction<MemoryManager> newManager, String operation, int pages, boolean isAged) {
         BenchmarkProcess process = new BenchmarkProcess(newManager.apply(pages), pages, isAged);
         process.prepare(operation);
         return process;

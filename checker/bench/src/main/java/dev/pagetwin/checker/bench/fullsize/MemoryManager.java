@@ -5,15 +5,15 @@ package dev.pagetwin.checker.bench.fullsize;
  * others. Addresses ({@code va}) and lengths count pages. {@code firstPfn} and {@code firstSlot} are the first of
  * the consecutive free page frames or swap slots that a call is to use.
  */
-interface Side {
+interface MemoryManager {
     /** Maps a private read-write VMA. */
     void mmap(int mm, int va, int len, boolean mte);
 
     /** A write fault for each page, which stores the value. */
     void populate(int mm, int va, int len, int firstPfn, int value);
 
-    /** Tags every granule of a PROT_MTE range according to {@link BenchmarkProcess#tag}. */
-    void tag(int mm, int va, int len);
+    /** Tags every granule of a PROT_MTE range according to {@link BenchmarkProcess#patternTagAt}. */
+    void setTagPattern(int mm, int va, int len);
 
     void fork(int mm, int child);
 

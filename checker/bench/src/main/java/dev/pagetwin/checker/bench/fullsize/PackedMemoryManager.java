@@ -15,7 +15,7 @@ import dev.pagetwin.spec.id.TagState;
  * Runs the benchmark's calls on the reference implementation, through its bulk API. The benchmark calls that
  * implementation "packed", since it keeps its state in arrays of primitives.
  */
-final class PackedSide implements Side {
+final class PackedMemoryManager implements MemoryManager {
     private final Kernel kernel;
 
     /**
@@ -23,7 +23,7 @@ final class PackedSide implements Side {
      * @param vas pages of each of two address spaces
      * @param slots swap slots
      */
-    PackedSide(int frames, int vas, int slots) {
+    PackedMemoryManager(int frames, int vas, int slots) {
         Geometry geometry = new Geometry(/* mms= */ 2, vas, frames, slots, BenchmarkProcess.GRANULES);
         kernel = new Kernel(geometry, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSlab());
     }
@@ -48,8 +48,8 @@ final class PackedSide implements Side {
 
     /** @throws IllegalStateException if a page of the range is not mapped writable and tagged */
     @Override
-    public void tag(int mm, int va, int len) {
-        requireOk(kernel.bulk().setTags(mm, Ids.vpn(va), len, BenchmarkProcess::tag));
+    public void setTagPattern(int mm, int va, int len) {
+        requireOk(kernel.bulk().setTags(mm, Ids.vpn(va), len, BenchmarkProcess::patternTagAt));
     }
 
     /** @throws IllegalStateException if the child already exists */

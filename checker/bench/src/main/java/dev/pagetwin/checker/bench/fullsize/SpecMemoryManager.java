@@ -35,14 +35,14 @@ import dev.pagetwin.spec.state.Va;
 
 /**
  * Runs the benchmark's calls on the specification, where each call is a series of small steps. The specification is too
- * slow to be worth timing. {@link Growth} runs it on a small process, to check that the timed implementations give the
+ * slow to be worth timing. {@link FullSizeBenchmark} runs it on a small process, to check that the timed implementations give the
  * right result.
  *
  * <p>{@code mm} is a process, {@code va} a virtual page, and {@code len} a number of pages. {@code firstPfn} and
  * {@code firstSlot} are the first of the consecutive free page frames or swap slots that a call is to use.
  * {@code Op.Alloc.OK} tells a step that its allocation succeeds.
  */
-final class SpecSide implements Side {
+final class SpecMemoryManager implements MemoryManager {
     /** The number of values that a memory tag (arm64's MTE) can have. */
     private static final int TAGS = 16;
 
@@ -55,7 +55,7 @@ final class SpecSide implements Side {
     /** The specification's state. It is immutable, so each step replaces it. */
     private Machine machine;
 
-    SpecSide(int pages) {
+    SpecMemoryManager(int pages) {
         machine = Machine.boot(new Bounds(
                 PROCESSES,
                 /* vas= */ 2 * pages,
@@ -97,10 +97,10 @@ final class SpecSide implements Side {
 
     /** Stores the benchmark's pattern of tags. {@code Stg} stores the tag of one granule, a 16-byte part of a page. */
     @Override
-    public void tag(int mm, int va, int len) {
+    public void setTagPattern(int mm, int va, int len) {
         for (int i = va; i < va + len; i++) {
             for (int granule = 0; granule < BenchmarkProcess.GRANULES; granule++) {
-                step(new Stg(MmId.of(mm), Va.of(i), granule, BenchmarkProcess.tag(i, granule)));
+                step(new Stg(MmId.of(mm), Va.of(i), granule, BenchmarkProcess.patternTagAt(i, granule)));
             }
         }
     }

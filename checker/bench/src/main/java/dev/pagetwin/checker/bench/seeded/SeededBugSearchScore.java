@@ -17,8 +17,8 @@ import java.util.List;
  * {@code check} finds without help. That search normally also starts runs from the committed counterexamples of all
  * seeded bugs, which makes these bugs easy to find. So here the counterexample of the bug under test is withheld.
  */
-public final class WithheldFiles {
-    private WithheldFiles() {}
+public final class SeededBugSearchScore {
+    private SeededBugSearchScore() {}
 
     /**
      * Prints a row for each bug, and the total.
