@@ -17,13 +17,13 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.check.Failures;
-import dev.pagetwin.checker.model.explain.Hunt;
-import dev.pagetwin.checker.model.report.FailureAdvice;
+import dev.pagetwin.checker.model.explain.SeededBugSearch;
 import dev.pagetwin.checker.model.report.HuntReport;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.report.ReplayCommands;
 import dev.pagetwin.checker.model.report.html.CexPage;
-import dev.pagetwin.checker.model.report.html.RunPages;
+import dev.pagetwin.checker.model.report.html.HuntPage;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
@@ -157,7 +157,7 @@ final class HuntCommand extends Command {
                 report.lines(),
                 report.conclusion(),
                 report.json(),
-                lastLine -> RunPages.of(report, links, throughput).html(lastLine));
+                lastLine -> HuntPage.of(report, links, throughput).html(lastLine));
     }
 
     /** The bugs that the command line selects. */
@@ -186,9 +186,9 @@ final class HuntCommand extends Command {
     private HuntReport.Row huntBug(SeededBug bug, String label, @Nullable Bless blesser, Progress reporter) {
         long startNanos = System.nanoTime();
         Compare comparison = compare == null ? bug.compare() : compare;
-        Hunt search = new Hunt(seedOptions.seed(), stop());
+        SeededBugSearch search = new SeededBugSearch(seedOptions.seed(), stop());
         // Run random steps until the bug shows or the budget is used up, and shrink the failing run.
-        Hunt.Detected detection = search.bug(
+        SeededBugSearch.Detected detection = search.bug(
                 bug, comparison, budgetOptions.limit(DEFAULT_TIME_PER_BUG), progress(label, startNanos, reporter));
         long nanos = System.nanoTime() - startNanos;
         totalSteps += detection.steps();
@@ -236,7 +236,7 @@ final class HuntCommand extends Command {
         if (file == null) {
             return test;
         }
-        String replay = FailureAdvice.replayCommand(
+        String replay = ReplayCommands.replayCommand(
                 cex, bug.design(), file.toAbsolutePath().normalize().toString());
         // The HTML page needs a replay that records every state, so it is built only on demand.
         return test.withCounterexample(file)

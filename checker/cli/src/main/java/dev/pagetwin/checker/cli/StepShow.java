@@ -19,13 +19,13 @@ import dev.pagetwin.checker.model.check.DesignTarget;
 import dev.pagetwin.checker.model.check.Failures;
 import dev.pagetwin.checker.model.check.StepFileRunner;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.CounterexampleDrafts;
 import dev.pagetwin.checker.model.report.CexJson;
 import dev.pagetwin.checker.model.report.CexText;
-import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.FailureSentence;
 import dev.pagetwin.checker.model.report.Itf;
 import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.report.ReplayCommands;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.script.steps.TakenSteps;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -120,7 +120,7 @@ public final class StepShow {
             command.reject("in show, since the file says how it was judged", "--strict");
             // Null if the user has chosen no design, and the file names a design that is not available.
             Design design = DesignTarget.designOf(cexFile.counterexample(), selected);
-            showFailure(cexFile, design, FailureAdvice.replayCommand(cexFile.counterexample(), design, name));
+            showFailure(cexFile, design, ReplayCommands.replayCommand(cexFile.counterexample(), design, name));
         }
         return ExitCode.PASS;
     }
@@ -137,10 +137,10 @@ public final class StepShow {
         Run runBeforeCleanup = run.recorded();
         Cleanup.end(run);
         if (run.hasFailed()) {
-            Counterexample cex = Hunt.byHand(design, compare, /* bug= */ null, bounds, run.replayFailure(design))
+            Counterexample cex = CounterexampleDrafts.byHand(design, compare, /* bug= */ null, bounds, run.replayFailure(design))
                     .withSource("hand-written steps");
             showFailure(
-                    new CexFile(input.name(), "", cex), design, FailureAdvice.replayCommandOfSteps(cex, design, name));
+                    new CexFile(input.name(), "", cex), design, ReplayCommands.replayCommandOfSteps(cex, design, name));
             return;
         }
         // A step file may state the result that it expects of a step. wrongResult describes the step that has returned

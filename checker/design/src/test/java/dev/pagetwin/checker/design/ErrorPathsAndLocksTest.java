@@ -9,7 +9,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.design.DesignPresets;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.Question;
@@ -103,7 +103,7 @@ class ErrorPathsAndLocksTest {
     void theExhaustiveSearchNamesTheAllocationThatFails() throws Exception {
         Design design = design("RetryForgetsTags");
         ExplorationResult result = explore(design, "swap", /* symmetry= */ false);
-        Counterexample cex = Hunt.shortest(
+        Counterexample cex = ExhaustiveTraceSimplifier.shortest(
                 design, Compare.REFINEMENT, null, result.question().preset(), result.failing());
         assertThat(Counterexamples.print(cex)).contains("tagalloc=fails-at-2");
     }

@@ -12,6 +12,7 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
@@ -68,7 +69,7 @@ class HardwareTest {
                     Question.all(preset, design, /* symmetry= */ false).comparing(Compare.REFINEMENT),
                     Options.defaults());
             if (!result.isExhausted()) {
-                return Hunt.shortest(design, Compare.REFINEMENT, null, preset, result.failing());
+                return ExhaustiveTraceSimplifier.shortest(design, Compare.REFINEMENT, null, preset, result.failing());
             }
         }
         return null;

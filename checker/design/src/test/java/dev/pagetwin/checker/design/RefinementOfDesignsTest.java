@@ -13,7 +13,7 @@ import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.Question;
@@ -107,7 +107,7 @@ class RefinementOfDesignsTest {
         Design design = design(name);
         assertThat(search(design, preset, Compare.REFINEMENT, 100_000).broken()).isNotEmpty();
         ExplorationResult explored = explore(design, preset, Compare.REFINEMENT);
-        Counterexample found = Hunt.shortest(
+        Counterexample found = ExhaustiveTraceSimplifier.shortest(
                 design, Compare.REFINEMENT, null, explored.question().preset(), explored.failing());
         Counterexample read = Counterexamples.parse("found.cex", Counterexamples.print(found));
         assertThat(TargetReplay.of(read, design, read.compare()).divergence().broken())

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.report.ReplayCommands;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Run;
@@ -44,7 +45,7 @@ final class FailureReport {
         lines.add("");
         try {
             Counterexamples.save(file, cex);
-            String replay = FailureAdvice.replayCommand(cex, design, file.toString());
+            String replay = ReplayCommands.replayCommand(cex, design, file.toString());
             AtomicFile.write(
                     page,
                     CexPage.ofFailure(cex, recording, design, replay).html().getBytes(StandardCharsets.UTF_8));

@@ -7,7 +7,8 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.design.DesignPresets;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
+import dev.pagetwin.checker.model.explain.SeededBugSearch;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.Question;
 import dev.pagetwin.checker.model.random.Limit;
@@ -218,8 +219,8 @@ public final class Answers {
      * because it stops at the first difference in internal state.
      */
     private Answer searchAtRandom(SeededBug bug) {
-        // A Hunt takes random steps until the bug shows, or the budget is used up.
-        Hunt.Detected caught = new Hunt(SEED, stop).bug(bug, bug.compare(), Limit.ofSteps(RANDOM_STEPS), Progress.NONE);
+        // The search takes random steps until the bug shows, or the budget is used up.
+        SeededBugSearch.Detected caught = new SeededBugSearch(SEED, stop).bug(bug, bug.compare(), Limit.ofSteps(RANDOM_STEPS), Progress.NONE);
         return new Answer(
                 bug.design(),
                 Presets.get(bug.preset()),
@@ -247,9 +248,9 @@ public final class Answers {
                     design, preset, /* explored= */ 0, "the review was interrupted", /* counterexample= */ null);
         }
         ExplorationResult explored = explorer.apply(question);
-        // The steps that lead to a failure, or null if the search has found none. Hunt.shortest() shrinks them.
+        // The steps that lead to a failure, or null if the search has found none. ExhaustiveTraceSimplifier.shortest() shrinks them.
         List<Op> failing = explored.failing();
-        Counterexample cex = failing == null ? null : Hunt.shortest(design, explored.compare(), bug, preset, failing);
+        Counterexample cex = failing == null ? null : ExhaustiveTraceSimplifier.shortest(design, explored.compare(), bug, preset, failing);
         long statesVisited = explored.outcome().distinct();
         return new Answer(design, preset, statesVisited, whyIncomplete(explored), cex);
     }

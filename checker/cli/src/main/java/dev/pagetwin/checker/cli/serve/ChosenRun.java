@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.CounterexampleDrafts;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.script.steps.Finish;
 import dev.pagetwin.checker.model.script.steps.StepCandidates;
@@ -264,7 +264,7 @@ final class ChosenRun {
     /** The failure, with all steps. Call only if the run {@link #hasFailed}. */
     Counterexample counterexample() {
         // byHand builds the counterexample from the user's steps as they are, without searching or shrinking.
-        Counterexample cex = Hunt.byHand(opening.design(), compare(), opening.bug(), opening.bounds(), run.recorded());
+        Counterexample cex = CounterexampleDrafts.byHand(opening.design(), compare(), opening.bug(), opening.bounds(), run.recorded());
         return cex.withDescription(cex.description(), opening.why());
     }
 

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.model.report.FailureAdvice;
+import dev.pagetwin.checker.model.report.ReplayCommands;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.catalog.Finishing;
@@ -32,7 +32,7 @@ final class ServedPages {
         Design design = run.opening().design();
         if (run.hasFailed()) {
             Counterexample cex = run.counterexample();
-            String replay = FailureAdvice.replayCommand(cex, design, cex.id() + Counterexamples.EXTENSION);
+            String replay = ReplayCommands.replayCommand(cex, design, cex.id() + Counterexamples.EXTENSION);
             return CexPage.ofFailure(cex, run.recording(), design, replay);
         }
         String title = run.ops().isEmpty()

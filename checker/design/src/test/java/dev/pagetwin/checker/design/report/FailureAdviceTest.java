@@ -14,6 +14,7 @@ import dev.pagetwin.checker.model.design.SuiteDesigns;
 import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
 import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
 import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.report.CheckoutPaths;
 import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -37,9 +38,9 @@ class FailureAdviceTest {
     @Test
     void bothFilesOfEachOperationExist() {
         for (OpKind kind : Ops.KINDS) {
-            assertThat(ROOT.resolve(FailureAdvice.implementationOf(kind.type())))
+            assertThat(ROOT.resolve(CheckoutPaths.implementationOf(kind.type())))
                     .isRegularFile();
-            assertThat(ROOT.resolve(FailureAdvice.ruleOf(kind.type()))).isRegularFile();
+            assertThat(ROOT.resolve(CheckoutPaths.ruleOf(kind.type()))).isRegularFile();
         }
     }
 
@@ -108,7 +109,7 @@ class FailureAdviceTest {
             for (String preset : List.of("tiny-swap", "contpte+fork", "tag-storage+zap")) {
                 Bounds bounds = Presets.get(preset).bounds();
                 if (design.skipReason(bounds) == null) {
-                    assertThat(FailureAdvice.archCode(design, bounds.withProfile(design.profile(bounds.profile()))))
+                    assertThat(CheckoutPaths.archCode(design, bounds.withProfile(design.profile(bounds.profile()))))
                             .isNotEmpty()
                             .allSatisfy(file -> assertThat(ROOT.resolve(file)).isRegularFile());
                 }

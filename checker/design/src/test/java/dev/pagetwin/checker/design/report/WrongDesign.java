@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
-import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.report.ReplayCommands;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -82,7 +82,7 @@ enum WrongDesign {
         Counterexample found = CompiledDesigns.run(design, Compare.REFINEMENT, steps);
         Counterexample cex = found.withEnd(Counterexample.End.atFailingStep(found, design));
         return CexPage.ofFailure(
-                        cex, RecordedRun.of(cex, design), design, FailureAdvice.replayCommand(cex, design, "test.cex"))
+                        cex, RecordedRun.of(cex, design), design, ReplayCommands.replayCommand(cex, design, "test.cex"))
                 .html();
     }
 }

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
-import dev.pagetwin.checker.model.report.CheckReport;
+import dev.pagetwin.checker.model.report.UnreachedCoverage;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.spec.preset.Preset;
@@ -160,9 +160,13 @@ final class BudgetedSearch {
 
     /** Whether some operation has never run, or some required situation ("condition") has never been reached. */
     private boolean hasCoverageGap() {
-        List<String> neverReached = CheckReport.neverReached(search.rows(), search.coverage(), testsGivenDesign);
-        return !neverReached.isEmpty()
+        return !requiredButMissing().isEmpty()
                 || !search.coverage().conditionsNeverMet().isEmpty();
+    }
+
+    /** The names of the operations and properties that the search must reach, and has not reached yet. */
+    private List<String> requiredButMissing() {
+        return new UnreachedCoverage(search.rows(), search.coverage(), testsGivenDesign).requiredButMissing();
     }
 
     /**
@@ -172,10 +176,9 @@ final class BudgetedSearch {
      */
     private RandomSearch.@Nullable Found extend() {
         extraSteps += STEPS_PER_EXTENSION;
-        List<String> missingOperations = CheckReport.neverReached(search.rows(), search.coverage(), testsGivenDesign);
+        List<String> missingOperations = requiredButMissing();
         List<Preset> presets = schedule.presets().stream()
-                .filter(preset -> preset.isTiny()
-                        && !Collections.disjoint(CheckReport.operationsOf(preset.name()), missingOperations))
+                .filter(preset -> preset.isTiny() && enablesAny(preset, missingOperations))
                 .toList();
         if (presets.isEmpty()) {
             return continueSearch(Limit.ofSteps(STEPS_PER_EXTENSION), this::isNew);
@@ -192,6 +195,10 @@ final class BudgetedSearch {
         // Merge the extension's coverage into the main search.
         search.add(targetedSearch);
         return found;
+    }
+
+    private static boolean enablesAny(Preset preset, List<String> operations) {
+        return !Collections.disjoint(UnreachedCoverage.operationsOf(preset.name()), operations);
     }
 
     /** Whether a failure violates a named property, or is a crash of the design. */

@@ -12,7 +12,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.CexFileShrinker;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -74,7 +74,7 @@ public record DesignTarget(
         }
         Explorer explorer = exhaustive;
         Counterexample shrunk = explorer == null
-                ? Hunt.shrunk(cex, subject, context.stop())
+                ? CexFileShrinker.shrunk(cex, subject, context.stop())
                 : explorer.shortest(cexFile, subject, context);
         if (shrunk == null) {
             // A limit has ended the exhaustive search.
@@ -82,7 +82,7 @@ public record DesignTarget(
         }
         if (!shrunk.steps().equals(cex.steps())) {
             // The steps have changed, so the recorded harm (the effect that a program sees) may no longer be right.
-            shrunk = Hunt.withRecomputedHarm(shrunk, cex, subject, context.stop());
+            shrunk = CexFileShrinker.withRecomputedHarm(shrunk, cex, subject, context.stop());
         }
         return shrinking.write(shrunk, /* proven= */ explorer != null);
     }

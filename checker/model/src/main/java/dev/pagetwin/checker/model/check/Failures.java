@@ -14,6 +14,7 @@ import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.FailureSentence;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.report.ReplayCommands;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -111,7 +112,7 @@ public final class Failures {
         List<String> notesAndAdvice = new ArrayList<>(notes);
         notesAndAdvice.addAll(FailureAdvice.lines(cex, design, file));
 
-        String replayCommand = FailureAdvice.replayCommand(
+        String replayCommand = ReplayCommands.replayCommand(
                 cex, design, file.toAbsolutePath().normalize().toString());
         TestResult test = of(cex).withHtml(() -> CexPage.ofFailure(cex, run, design, replayCommand)
                 .withAdvice(designNotes)

@@ -5,35 +5,25 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.PresetSelection;
-import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.random.BatchWorkers;
-import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.random.cluster.ClusterWorkers;
 import dev.pagetwin.checker.model.report.CheckJson;
 import dev.pagetwin.checker.model.report.CheckReport;
-import dev.pagetwin.checker.model.report.CheckText;
 import dev.pagetwin.checker.model.report.CoreReport;
 import dev.pagetwin.checker.model.report.Replayed;
-import dev.pagetwin.checker.model.report.Scope;
-import dev.pagetwin.checker.model.report.Scope.Heading;
-import dev.pagetwin.checker.model.report.html.RunPages;
+import dev.pagetwin.checker.model.report.html.CheckPage;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.NotRepeated;
 import dev.pagetwin.checker.model.twin.UnshrunkFailure;
-import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.KnownFailure;
 import dev.pagetwin.spec.preset.Preset;
@@ -41,12 +31,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -60,10 +46,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ol>
  *   <li>Replay the counterexample files.
  *   <li>Run random tests for the budget of steps or time ({@link BudgetedSearch}), and shrink the first new failure to
- *       a short counterexample.
+ *       a short counterexample ({@link ShrunkFailure}).
  *   <li>Run the implementation's own test suite ({@link SuiteCheck}).
  *   <li>Search the small abstract models exhaustively ({@link CoreCheck}).
- *   <li>Report what was found, and what was and was not tested.
+ *   <li>Report what was found, and what was and was not tested ({@link RandomCheckSummary}).
  * </ol>
  *
  * <p>Stages 3 and 4 belong to pagetwin's self-test. They run only if the user has given neither a design nor presets
@@ -185,37 +171,37 @@ public final class RandomCheck {
         BudgetedSearch budgeted = new BudgetedSearch(
                 schedule, search, /* testsGivenDesign= */ userDesign != null, isKnown, searchContext);
         RandomSearch.Found found = budgeted.run();
-        CheckReport.Failure failure = null;
+        ShrunkFailure failure = null;
         if (found != null) {
-            // A Hunt shrinks the failure. If the result is still long, the Hunt searches for a shorter counterexample.
-            failure = shrink(
-                    design,
-                    compare,
-                    found,
-                    hunt -> hunt.searchingAgainIfLong(schedule, found, budgeted::isNew, context.progress()));
+            failure = ShrunkFailure.ofRandomSearch(schedule, found, budgeted::isNew, context);
         }
 
         // Stages 3 and 4: the rest of the self-test.
         SuiteCheck suite = null;
         if (isFullSelfTest && found == null) {
             suite = SuiteCheck.run(budgeted, threads(), stageContext(PERCENT_BEFORE_SUITE, PERCENT_BEFORE_CORE));
-            failure = shrinkSuiteFailure(suite);
+            failure = ShrunkFailure.ofSuite(suite, compare, context);
         }
         CoreReport core = isFullSelfTest && failure == null ? checkCore(budgeted) : CoreReport.NONE;
 
         // Stage 5: the report.
         if (failure != null) {
+            tests.add(0, failure.testResult());
             // Each seeded bug builds on the reference implementation. If the reference implementation is broken, many
             // files of seeded bugs stop reproducing, all for that one cause. Drop their results, so that they do not
             // bury the real failure. The last line of the output still counts them.
             tests.removeAll(replays.notReproduced());
         }
-        budgeted.knownFailures()
-                .forEach(signature -> tests.add(ModelVerdicts.judge(new KnownFailure("random test", signature))));
+        for (String signature : budgeted.knownFailures()) {
+            tests.add(ModelVerdicts.judge(new KnownFailure("random test", signature)));
+        }
+        reviewNotes = search.coverage().reviewNotes();
 
         boolean searchedEverything = settings.presets().isEmpty() && failure == null;
         // Some parts of a design can be called untested only after a search of all presets.
         List<String> untested = searchedEverything ? DesignCoverage.untestedByFullSearch(design) : design.untested();
+        RandomCheckSummary summary =
+                new RandomCheckSummary(design, /* isUserDesign= */ userDesign != null, selectedPresets);
         CheckReport report = new CheckReport(
                 design.name(),
                 context.seed(),
@@ -226,14 +212,17 @@ public final class RandomCheck {
                 schedule.describeExhausted(search.runs()),
                 suite == null ? null : suite.summary(),
                 core,
-                notes(selectedPresets, budgeted.extraSteps(), search.coverage(), failure != null),
+                summary.notes(budgeted.extraSteps(), search.coverage(), /* failed= */ failure != null),
                 search.rows(),
                 search.coverage(),
-                failure,
+                failure == null ? null : failure.forReport(),
                 System.nanoTime() - startNanos,
                 /* interrupted= */ context.stop().shouldStop(),
                 untested);
-        return result(report, summary(report, selectedPresets, schedule.leftOut(search.runs())), budgeted.throughput());
+        List<String> summaryLines = settings.verbose()
+                ? summary.verboseLines(report)
+                : summary.briefLines(report, schedule.leftOut(search.runs()), linesOfCaller);
+        return result(report, summaryLines, budgeted.throughput());
     }
 
     /**
@@ -256,41 +245,6 @@ public final class RandomCheck {
         return context.withProgress(context.progress().between(from, to));
     }
 
-    /**
-     * The lines above the verdict, which say what was and was not tested.
-     *
-     * @param selectedPresets the presets that the user has selected
-     * @param leftOut the kinds of run that the search did not get to
-     */
-    private List<String> summary(CheckReport report, List<Preset> selectedPresets, List<String> leftOut) {
-        Scope scope = CheckText.scope(report);
-        if (settings.verbose()) {
-            List<String> lines = new ArrayList<>(CheckText.details(report));
-            lines.addAll(scope.lines());
-            return lines;
-        }
-        if (report.divergence() != null) {
-            return scope.lines();
-        }
-        Set<String> inapplicable = new TreeSet<>(DesignPresets.skipReasons(selectedPresets, design));
-        // Add the reasons why files were skipped. The self-test skips only the files that need a real kernel. It needs
-        // no such line, since the summary already says that no kernel was tested.
-        if (userDesign != null) {
-            inapplicable.addAll(report.replayed().skips().keySet());
-        }
-        scope.add(Heading.REVIEW, DesignCoverage.needingReview(report.coverage().forReview()))
-                .add(Heading.NOTE, otherChoices(report.coverage()))
-                // Reservations are the parts of the design that were not checked.
-                .add(Heading.NOT_TESTED, design.reservations())
-                .add(Heading.NOT_TESTED, leftOut)
-                .add(Heading.NOT_TESTED, DesignCoverage.inapplicable(inapplicable))
-                // The probe measures which parts of the design's own code have run.
-                .add(Heading.COVERAGE, design.probe().coverageNotes());
-        // The summary must stay short. Besides the verdict, leave room for one other line and for the caller's lines.
-        int otherLines = 1 + linesOfCaller.getAsInt();
-        return scope.linesAbove(report.conclusion(), otherLines, "--verbose");
-    }
-
     /** Adds the report's own results to {@link #tests}, and packs them with the summary, the JSON and the HTML page. */
     private RunResult result(CheckReport report, List<String> summary, Throughput throughput) {
         CheckReport.Failure failure = report.divergence();
@@ -304,7 +258,7 @@ public final class RandomCheck {
                 // count the tests instead, including the known failures.
                 tests.stream().anyMatch(TestResult::known) ? "" : report.conclusion(),
                 CheckJson.of(report),
-                verdictLine -> RunPages.of(report, links, throughput).html(verdictLine));
+                verdictLine -> CheckPage.of(report, links, throughput).html(verdictLine));
     }
 
     /**
@@ -366,83 +320,6 @@ public final class RandomCheck {
     private int threads() {
         return Objects.requireNonNullElse(
                 context.threads(), Runtime.getRuntime().availableProcessors());
-    }
-
-    /**
-     * Shrinks the suite's failure. The suite also runs other designs, which build on the reference implementation. If
-     * the same steps fail on the reference implementation too, the bug is there, and so they are shrunk there. Returns
-     * null if the suite has passed.
-     */
-    private CheckReport.@Nullable Failure shrinkSuiteFailure(SuiteCheck suite) {
-        PlannedRun planned = suite.failed();
-        RandomSearch.Found found = suite.found();
-        if (planned == null || found == null) {
-            return null;
-        }
-        RandomSearch.Found ofReference = found.onReference();
-        return ofReference == null
-                ? shrink(planned.design(), planned.compare(), found)
-                : shrink(design, compare, ofReference);
-    }
-
-    /** Shrinks a failure in the ordinary way, with {@link Hunt#design}, and does not search for a shorter one. */
-    private CheckReport.Failure shrink(Design failing, Compare comparison, RandomSearch.Found found) {
-        return shrink(failing, comparison, found, hunt -> hunt.design(failing, comparison, found));
-    }
-
-    /**
-     * Shrinks a failure, writes its counterexample, and puts its result first in {@link #tests}.
-     *
-     * @param shrinking makes the counterexample with a {@link Hunt}, which is the shrinker
-     */
-    private CheckReport.Failure shrink(
-            Design failing, Compare comparison, RandomSearch.Found found, Function<Hunt, Counterexample> shrinking) {
-        context.progress()
-                .at(
-                        "shrinking a failure of " + Phrases.count(found.ops().size(), "step"),
-                        /* steps= */ 0,
-                        /* max= */ 0);
-        try {
-            Counterexample cex = shrinking.apply(new Hunt(context.seed(), context.stop()));
-            // The signature is the text by which a baseline file would list this failure.
-            String signature = Failures.signature(found.divergence());
-            tests.add(0, Failures.writer(context).write(cex, failing, List.of()).withSignature(signature));
-            return new CheckReport.Failure(found.preset().name(), cex.id() + Counterexamples.EXTENSION, cex);
-        } catch (NotRepeated e) {
-            // The same steps have not failed again, so they cannot be shrunk.
-            throw UnshrunkFailure.notRepeated(
-                    failing, found.preset().bounds(), comparison, found.ops(), found.divergence());
-        }
-    }
-
-    /** The notes of the full report, for {@code --verbose}, JSON and HTML. */
-    private List<String> notes(List<Preset> selectedPresets, long extraSteps, Coverage coverage, boolean failed) {
-        List<String> notes = new ArrayList<>();
-
-        if (extraSteps > 0) {
-            notes.add(String.format(
-                    Locale.ROOT, "ran %,d steps past the budget because coverage was incomplete", extraSteps));
-        }
-        notes.addAll(DesignPresets.notes(selectedPresets, design));
-        reviewNotes = coverage.reviewNotes();
-        notes.addAll(reviewNotes);
-        if (!failed) {
-            notes.addAll(otherChoices(coverage));
-        }
-        notes.addAll(DesignCoverage.notes(design, failed));
-        if (!failed) {
-            notes.addAll(design.probe().coverageNotes());
-        }
-        return notes;
-    }
-
-    /**
-     * A note if some steps of the design differ from the reference implementation's, in ways that the specification
-     * allows.
-     */
-    private static List<String> otherChoices(Coverage coverage) {
-        List<String> differing = coverage.differing();
-        return differing.isEmpty() ? List.of() : List.of(DesignCoverage.otherChoices(Phrases.first(3, differing)));
     }
 
     /**

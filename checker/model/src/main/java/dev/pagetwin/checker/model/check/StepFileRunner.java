@@ -38,7 +38,6 @@ import java.util.Set;
  * {@link Cleanup}. A pass shows a transcript of the steps. A failure is shrunk, and written as a counterexample.
  */
 public final class StepFileRunner {
-
     private final Design design;
     private final Compare compare;
     private final RunContext context;
@@ -127,7 +126,7 @@ public final class StepFileRunner {
     /** Shrinks a failed run, and writes its counterexample. */
     private TestResult shrinkAndWrite(Path path, LiveRun run, List<String> notes) {
         Run failed = run.replayFailure(design);
-        // The shrinker (Hunt) needs a preset. Make one with this file's machine, in which no operation is disabled.
+        // The shrinker needs a preset. Make one with this file's machine, in which no operation is disabled.
         Preset preset = new Preset(
                 String.valueOf(path.getFileName()),
                 path.toString(),

@@ -92,6 +92,6 @@ public final class Proof {
             return cex.withMinimal(new Minimal(steps, from, Minimal.Claim.SHORTEST));
         }
         Minimal minimal = new Minimal(shorter.size(), from == null ? steps : from, Minimal.Claim.SHORTEST);
-        return cex.withRun(Hunt.plain(preset(), design, cex.compare(), shorter, identity.broken()), minimal);
+        return cex.withRun(ExhaustiveTraceSimplifier.plain(preset(), design, cex.compare(), shorter, identity.broken()), minimal);
     }
 }

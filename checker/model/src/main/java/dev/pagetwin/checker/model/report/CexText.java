@@ -4,17 +4,9 @@ import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.twin.CrashPlace;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Profile;
-import dev.pagetwin.spec.id.Cpu;
-import dev.pagetwin.spec.invariant.Invariants;
-import dev.pagetwin.spec.monitor.HardwareRules;
-import dev.pagetwin.spec.monitor.Monitors;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -38,7 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the states of a replay. {@code Wrap.words(prefix, text)} breaks a text into lines, and starts the first line with the
  * prefix.
  *
- * <p>The HTML page of a counterexample reuses the pieces that are public here.
+ * <p>{@link CexFacts} supplies the pieces that the HTML page shows too.
  */
 public final class CexText {
     /** A report lists this many differences, and counts the others. */
@@ -74,12 +66,12 @@ public final class CexText {
         }
         text.addHeading("State changes by step");
         text.lines.addAll(Lanes.lines(recording));
-        rationales(cex).forEach((rule, explanation) -> {
+        CexFacts.rationales(cex).forEach((rule, explanation) -> {
             text.addHeading("The rule " + rule);
             explanation.forEach(line -> text.lines.addAll(Wrap.words("  ", line)));
         });
         text.lines.add("");
-        about(cex).forEach(text::addField);
+        CexFacts.about(cex).forEach(text::addField);
         return text.lines;
     }
 
@@ -103,7 +95,7 @@ public final class CexText {
     /** States the first broken property in full, and only names the others. */
     private void addBrokenProperties(Divergence divergence) {
         String step = "step " + divergence.step();
-        Map<String, String> sentences = sentences(cex);
+        Map<String, String> sentences = CexFacts.sentences(cex);
         List<String> broken = divergence.broken();
         if (!broken.isEmpty()) {
             String firstBroken = broken.get(0);
@@ -119,7 +111,7 @@ public final class CexText {
     }
 
     private void addDifferences(Divergence divergence) {
-        List<Difference> differences = differencesToList(divergence);
+        List<Difference> differences = CexFacts.differencesToList(divergence);
         differences.stream()
                 .limit(DIFFERENCES_SHOWN)
                 .map(Difference::brief)
@@ -127,18 +119,6 @@ public final class CexText {
         if (differences.size() > DIFFERENCES_SHOWN) {
             lines.add("... " + Phrases.count(differences.size() - DIFFERENCES_SHOWN, "more difference"));
         }
-    }
-
-    /**
-     * The differences that a report lists below the steps. A wrong result is left out, because the step's own line
-     * shows it. An exception with a known source line is left out too, because the {@link FailureSentence} shows it. */
-    public static List<Difference> differencesToList(Divergence divergence) {
-        // If the step has thrown, the exception is the first difference. CrashPlace gives its line, or null.
-        boolean startsWithException = CrashPlace.text(divergence) != null;
-        return divergence.differences().stream()
-                .skip(startsWithException ? 1 : 0)
-                .filter(difference -> !difference.isResult())
-                .toList();
     }
 
     /**
@@ -157,93 +137,6 @@ public final class CexText {
         List<String> wrapped = new ArrayList<>(Wrap.words("  ", text));
         wrapped.set(0, wrapped.get(0).strip());
         return wrapped;
-    }
-
-    /**
-     * The names and values of the fields at the end of a report: the design (the implementation under test), the
-     * machine, what was compared, what is known about shorter runs, and how the failure was found.
-     */
-    public static Map<String, String> about(Counterexample cex) {
-        String bug = cex.bug();
-        Map<String, String> fields = new LinkedHashMap<>();
-        fields.put("design", cex.design() + (bug == null ? "" : ", with the bug " + bug));
-        fields.putAll(aboutMachine(cex.preset(), cex.bounds()));
-        fields.put(
-                "compared",
-                switch (cex.compare()) {
-                    case REFINEMENT -> "promises: results and properties";
-                    case PROGRESS -> "promises: results, properties and progress";
-                    case STATE -> "everything: results, states, properties, representation";
-                    case RESULTS -> "return values only";
-                });
-        fields.put("length", cex.minimal().text());
-        fields.put("source", cex.source());
-        return fields;
-    }
-
-    /**
-     * The fields of {@link #about} that describe the machine: its size, and its profile, which holds settings such as
-     * the kind of swap device.
-     */
-    public static Map<String, String> aboutMachine(String preset, Bounds bounds) {
-        Map<String, String> fields = new LinkedHashMap<>();
-        String devices = bounds.devices() == 1 ? "" : " in " + bounds.devices() + " swap devices";
-        // cont() is the number of PTEs in a contpte block, and 0 without contpte.
-        String contpte = bounds.cont() == 0 ? "" : ", contpte blocks of " + bounds.cont() + " PTEs";
-        String sizes = String.join(
-                ", ",
-                Phrases.count(bounds.mms(), "address space") + " of " + Phrases.count(bounds.vas(), "page"),
-                Phrases.count(bounds.pages(), "page frame"),
-                Phrases.count(bounds.slots(), "swap slot") + devices,
-                Phrases.count(bounds.granules(), "granule") + " per page",
-                Phrases.count(bounds.tags(), "tag value"),
-                Phrases.count(bounds.data(), "data value"));
-        fields.put("machine", sizes + describeSharedFile(bounds) + contpte + " (preset " + preset + ")");
-        fields.put("profile", describeProfile(bounds.profile()));
-        return fields;
-    }
-
-    private static String describeSharedFile(Bounds bounds) {
-        // offsets() is the length of the shmem file in pages, and 0 without shmem.
-        return bounds.offsets() == 0 ? "" : ", a shared file of " + Phrases.count(bounds.offsets(), "page");
-    }
-
-    private static String describeProfile(Profile profile) {
-        String save = switch (profile.save()) {
-            case WRITEBACK -> "tags are saved at writeback";
-            case UNMAP -> "tags are saved at unmap, per PTE";
-        };
-        String device = switch (profile.device()) {
-            case SYNC -> "the swap device is synchronous";
-            case ASYNC -> "the swap device is asynchronous";
-        };
-        String freed = profile.slotCache() ? "wait in the swap slot cache" : "are free at once";
-        String scrubbed = profile.scrub() ? ", every zeroed page has zero tags" : "";
-        String cpu = profile.cpu().equals(Cpu.DEFAULT)
-                ? ""
-                : ", the CPU is " + profile.cpu().text();
-        return save + ", freed slots " + freed + ", " + device + scrubbed + cpu;
-    }
-
-    /**
-     * Maps the name of each broken built-in property (an invariant or a hardware monitor) to the sentence that states
-     * it.
-     */
-    public static Map<String, String> sentences(Counterexample cex) {
-        Map<String, String> sentences = new LinkedHashMap<>();
-        Invariants.ALL.forEach(invariant -> sentences.put(invariant.name(), invariant.sentence()));
-        Monitors.ALL.forEach(monitor -> sentences.put(monitor.name(), monitor.sentence()));
-        sentences.keySet().retainAll(cex.divergence().broken());
-        return sentences;
-    }
-
-    /** Maps the name of each broken hardware rule to an explanation: what can go wrong, and where the rule is from. */
-    public static Map<String, List<String>> rationales(Counterexample cex) {
-        Map<String, List<String>> rationales = new LinkedHashMap<>();
-        cex.divergence().broken().forEach(name -> rationales.put(name, HardwareRules.explain(name)));
-        // A property that is not a hardware rule has no explanation.
-        rationales.values().removeIf(List::isEmpty);
-        return rationales;
     }
 
     /**

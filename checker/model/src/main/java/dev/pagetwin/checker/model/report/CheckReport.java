@@ -17,27 +17,17 @@ import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
-import dev.pagetwin.spec.op.catalog.OpKind;
-import dev.pagetwin.spec.op.catalog.Ops;
-import dev.pagetwin.spec.preset.Features;
-import dev.pagetwin.spec.preset.Preset;
-import dev.pagetwin.spec.preset.Presets;
-import dev.pagetwin.spec.refinement.Refinement;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The outcome of {@code pagetwin check}, which replays the counterexamples that are shipped with the checker, and then
- * runs random tests. This record derives the verdict and lists what was not covered. {@link CheckText} and
- * {@link CheckJson} format it.
+ * runs random tests. This record derives the verdict and, with {@link UnreachedCoverage}, lists what was not
+ * covered. {@link CheckText} and {@link CheckJson} format it.
  *
  * <p>A <em>preset</em> is a machine size with a set of enabled operations. A <em>core</em> is a cut-down specification
  * of one subsystem, small enough to be searched exhaustively. A <em>property</em> is an invariant of states, or a
@@ -80,9 +70,6 @@ public record CheckReport(
         List<String> untested) {
     /** The maximum number of names in a message. */
     private static final int MAX_NAMES_IN_MESSAGE = 8;
-
-    /** A cache for {@link #operationsOf}, which a running search calls often. */
-    private static final Map<String, List<String>> OPERATIONS_BY_PRESET = new ConcurrentHashMap<>();
 
     /** A failure of the random tests: its preset, its shrunk counterexample, and the file that holds the latter. */
     public record Failure(String preset, String file, Counterexample counterexample) {}
@@ -173,7 +160,7 @@ public record CheckReport(
         if (!core.summary().isEmpty()) {
             parts.put("the cores", core.summary());
         }
-        List<String> perhapsRuledOut = neverPossible();
+        List<String> perhapsRuledOut = unreached().operationsPerhapsRuledOut();
         if (!perhapsRuledOut.isEmpty()) {
             parts.put(
                     "never ran", String.join(", ", perhapsRuledOut) + "; the design or its presets may rule these out");
@@ -226,127 +213,24 @@ public record CheckReport(
         return new Gaps("coverage", reasons);
     }
 
+    /** The operations and properties that the random search has not reached. */
+    UnreachedCoverage unreached() {
+        return new UnreachedCoverage(presets, coverage, checksChosenDesign());
+    }
+
     /**
-     * Lists what the check had to reach and did not:
-     *
-     * <ul>
-     *   <li>the enabled operations that never ran;
-     *   <li>the properties whose precondition never held, but only in a check of the reference in all presets;
-     *   <li>the design's {@code @Sometimes} conditions that never held. Each must hold in at least one state.
-     * </ul>
+     * Lists what the check had to reach and did not: operations, properties, and the design's {@code @Sometimes}
+     * conditions, each of which must hold in at least one state.
      */
     public List<String> neverReached() {
-        List<String> never = new ArrayList<>(neverReached(presets, coverage, checksChosenDesign()));
+        List<String> never = new ArrayList<>(unreached().requiredButMissing());
         coverage.conditionsNeverMet().forEach(name -> never.add("@Sometimes " + name));
-
         return never;
-    }
-
-    /**
-     * Like {@link #neverReached()} without the {@code @Sometimes} conditions, for a search that is still running.
-     *
-     * @param ofDesign whether a chosen design is checked, whose choices may make some operations unreachable
-     */
-    public static List<String> neverReached(List<PresetRow> presets, Coverage coverage, boolean ofDesign) {
-        boolean ranAllPresets = includesAllPresets(presets);
-        List<String> neverRan = operationsNeverRun(presets, coverage, ranAllPresets);
-        if (ofDesign) {
-            return requiredOfDesign(neverRan, presets);
-        }
-        return ranAllPresets
-                ? Stream.concat(neverRan.stream(), neverMet(coverage)).toList()
-                : neverRan;
-    }
-
-    private static boolean includesAllPresets(List<PresetRow> presets) {
-        Set<String> names = presets.stream().map(PresetRow::preset).collect(Collectors.toSet());
-        return names.containsAll(
-                Presets.forRandomTests().stream().map(Preset::name).toList());
-    }
-
-    /**
-     * The operations that never ran. If only some presets have run, an operation is listed only if one of these presets
-     * enables it.
-     */
-    private static List<String> operationsNeverRun(List<PresetRow> presets, Coverage coverage, boolean ranAllPresets) {
-        Set<String> enabled = ranAllPresets ? Set.of() : enabledOperations(presets);
-        return Ops.KINDS.stream()
-                .map(OpKind::name)
-                .filter(name -> ranAllPresets || enabled.contains(name))
-                .filter(name -> !hasRun(name, coverage))
-                .toList();
-    }
-
-    /**
-     * Filters a list of operations down to those that every correct design must reach. An operation is required if a
-     * preset enables it that is known to reach all its operations. If there is no preset of that kind, all presets
-     * count. A few operations are never required: for example, KSM never merges under a design that tags every page.
-     */
-    private static List<String> requiredOfDesign(List<String> operations, List<PresetRow> presets) {
-        List<PresetRow> reachingAll =
-                presets.stream().filter(CheckReport::reachesAllItsOperations).toList();
-        Set<String> required = enabledOperations(reachingAll.isEmpty() ? presets : reachingAll);
-        return operations.stream()
-                .filter(name -> required.contains(name) && !Refinement.mayNeverRun(name))
-                .toList();
-    }
-
-    /** Whether an operation has run at least once, with success or with an error. A rejection does not count. */
-    private static boolean hasRun(String operation, Coverage coverage) {
-        Coverage.Counts counts = coverage.operations().getOrDefault(operation, new Coverage.Counts());
-        return counts.taken() + counts.failed() > 0;
-    }
-
-    /**
-     * Whether a preset is known to reach every operation that it enables. That is true of tiny presets, and of
-     * combinations of features such as {@code swap+fork}.
-     */
-    private static boolean reachesAllItsOperations(PresetRow row) {
-        return row.preset().startsWith("tiny-") || !Features.in(row.preset()).isEmpty();
-    }
-
-    /**
-     * The operations that never ran but do not count as gaps, because the chosen design or its presets may have made
-     * them impossible. Empty in a check of the reference.
-     */
-    List<String> neverPossible() {
-        if (!checksChosenDesign()) {
-            return List.of();
-        }
-        List<String> reportedAsGaps = neverReached();
-        List<String> gapsIfReference = neverReached(presets, coverage, /* ofDesign= */ false);
-        // That list names both operations and properties. Keep only the operations.
-        return gapsIfReference.stream()
-                .filter(name -> coverage.operations().containsKey(name))
-                .filter(name -> !reportedAsGaps.contains(name))
-                .toList();
     }
 
     /** The properties whose precondition was never met, in catalogue order. */
     public List<String> neverMet() {
-        return neverMet(coverage).toList();
-    }
-
-    private static Stream<String> neverMet(Coverage coverage) {
-        Map<String, Long> preconditions = coverage.preconditions();
-        return properties().filter(name -> preconditions.getOrDefault(name, 0L) == 0);
-    }
-
-    /** The operations that the presets enable. */
-    private static Set<String> enabledOperations(List<PresetRow> presets) {
-        Set<String> kinds = new HashSet<>();
-        presets.forEach(row -> kinds.addAll(operationsOf(row.preset())));
-        return kinds;
-    }
-
-    /** The names of the operations that a preset enables; none if its name is unknown. */
-    public static List<String> operationsOf(String preset) {
-        return OPERATIONS_BY_PRESET.computeIfAbsent(preset, CheckReport::lookUpOperations);
-    }
-
-    private static List<String> lookUpOperations(String name) {
-        Preset preset = Presets.named(name);
-        return preset == null ? List.of() : preset.operations();
+        return unreached().propertiesNeverMet();
     }
 
     /** The names of all invariants and monitors. */

@@ -43,10 +43,9 @@ public final class CheckText {
             scope.add(Heading.SELF_TEST, "caught " + caught + Phrases.count(bugs, "seeded (deliberately planted) bug"));
         }
         scope.add(Heading.NOT_TESTED, Scope.LINUX);
-        if (!report.neverPossible().isEmpty()) {
-            scope.add(
-                    Heading.NOT_TESTED,
-                    "operations that never ran: " + Phrases.first(OPERATIONS_NAMED, report.neverPossible()));
+        List<String> neverRan = report.unreached().operationsPerhapsRuledOut();
+        if (!neverRan.isEmpty()) {
+            scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(OPERATIONS_NAMED, neverRan));
         }
         return scope;
     }

@@ -7,9 +7,6 @@ import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.StatePath;
-import dev.pagetwin.spec.Checks;
-import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.MmuRule;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
@@ -43,9 +40,7 @@ import java.util.regex.Pattern;
  * is seldom at the write.
  */
 final class DesignEvidence {
-    /**
-     * The names of the services that write tags.
-     */
+    /** The names of the services that write tags. */
     private static final Set<String> TAG_WRITES = Set.of("writeTags", "zeroTags", "copyTags");
 
     /** The names of the services that write a PTE. */
@@ -56,9 +51,6 @@ final class DesignEvidence {
 
     /** The most field writes that are listed. The steps further down in the report list all writes. */
     private static final int FIELD_WRITES_SHOWN = 3;
-
-    /** Limits the search for the call that breaks a monitor, which runs the monitor again for each call. */
-    private static final int MAX_CALLS_JUDGED = 2_000;
 
     /**
      * A call of a hook, and the number of its step. After the failing step, the progress check may have taken further
@@ -115,10 +107,7 @@ final class DesignEvidence {
                 .map(write -> "first write after the racing access: " + sourceLineAndName(write));
     }
 
-    /**
-     * Finds the service call that breaks a monitor in the failing step. The monitor holds before that call, and is
-     * broken after it.
-     */
+    /** If the failing step breaks a monitor, the service call that breaks it. */
     private Optional<String> findCallThatBreaksMonitor() {
         Monitor monitor = Monitors.ALL.stream()
                 .filter(candidate -> failure.broken().contains(candidate.name()))
@@ -130,73 +119,11 @@ final class DesignEvidence {
         if (monitor == null || !hasStatesAroundFailure) {
             return Optional.empty();
         }
-        int judged = 0;
-        for (HookCall hook : hooksOfFailingStep()) {
-            List<TracedCall> services = hook.call.services();
-            // Go through the calls from the last to the first, and give up after MAX_CALLS_JUDGED of them.
-            for (int i = services.size() - 1; i >= 0 && judged++ < MAX_CALLS_JUDGED; i--) {
-                TracedCall service = services.get(i);
-                if (hasCausedEvent(services, i) && service.byUser() && startsToBreak(monitor, service.events())) {
-                    return Optional.of("the call that breaks " + monitor.name() + ": " + sourceLineAndName(service));
-                }
-            }
-        }
-        return Optional.empty();
-    }
-
-    /**
-     * Whether the monitor holds after {@code events - 1} of the step's own events, and is broken after {@code events}
-     * of them. See {@link #isOwnEvent}.
-     */
-    private boolean startsToBreak(Monitor monitor, int events) {
-        return events > 0 && isBroken(monitor, events) && !isBroken(monitor, events - 1);
-    }
-
-    /**
-     * Whether the service call with this index has caused a hardware event, such as a PTE write or a TLB flush. A
-     * call's {@code events()} is the number of events so far, so the call has caused an event if that number has grown.
-     * The first call of a hook has no earlier number to compare with. It is assumed to have caused an event if it is a
-     * write.
-     */
-    private static boolean hasCausedEvent(List<TracedCall> services, int index) {
-        TracedCall service = services.get(index);
-        return index == 0
-                ? isWrite(service)
-                : service.events() > services.get(index - 1).events();
-    }
-
-    /**
-     * Runs the monitor on the failing step as if the step had ended after {@code ownEvents} of its own events. All
-     * other events are kept. Returns whether the monitor is then broken.
-     */
-    private boolean isBroken(Monitor monitor, int ownEvents) {
-        List<HardwareEvent> events = new ArrayList<>();
-        int own = 0;
-        for (HardwareEvent event : recording.after(failure.step()).events()) {
-            if (!isOwnEvent(event)) {
-                events.add(event);
-            } else if (own < ownEvents) {
-                events.add(event);
-                own++;
-            }
-        }
-        Checks checks = new Checks();
-        Machine beforeStep = recording.after(failure.step() - 1).spec().machine();
-        monitor.judge(beforeStep, events, checks);
-        return !checks.broken().isEmpty();
-    }
-
-    /**
-     * Whether the step's own code has caused the event. The other events are a PTE update by the hardware
-     * ({@code Marked}), what a lockless reader on another CPU saw ({@code Held} and {@code ReadLockless}), and
-     * descriptions of the final state ({@code EndedClean} and {@code BlockAfterStep}).
-     */
-    private static boolean isOwnEvent(HardwareEvent event) {
-        return !(event instanceof HardwareEvent.Marked
-                || event instanceof HardwareEvent.Held
-                || event instanceof HardwareEvent.ReadLockless
-                || event instanceof HardwareEvent.EndedClean
-                || event instanceof HardwareEvent.BlockAfterStep);
+        List<TracedCall> calls =
+                hooksOfFailingStep().stream().map(HookCall::call).toList();
+        return new MonitorBreachSearch(monitor, recording, failure.step())
+                .findBreakingCall(calls)
+                .map(service -> "the call that breaks " + monitor.name() + ": " + sourceLineAndName(service));
     }
 
     /** The last write of a field that the failure names as leaked, such as {@code saved[3]}. */
@@ -285,7 +212,7 @@ final class DesignEvidence {
     }
 
     /** Whether the service call has written anything. A compare-and-exchange that has lost a race writes nothing. */
-    private static boolean isWrite(TracedCall service) {
+    static boolean isWrite(TracedCall service) {
         return TAG_WRITES.contains(service.name())
                 || (PTE_WRITES.contains(service.name()) && !service.lostRace())
                 || FLAG_WRITES.contains(service.name());

@@ -38,7 +38,7 @@ record ExploreJson(
         @Nullable String file,
         Timing timing) {
     static ExploreJson of(ExploreReport report) {
-        Map<String, Long> reached = new TreeMap<>(report.coverageCounts());
+        Map<String, Long> reached = new TreeMap<>(report.coverage().coverageCounts());
         reached.values().removeIf(n -> n == 0);
         Counterexample cex = report.found();
         return new ExploreJson(
@@ -49,8 +49,8 @@ record ExploreJson(
                 report.allNotes(),
                 report.rows().stream().map(PresetJson::of).toList(),
                 report.left(),
-                report.neverReached(),
-                report.rejectionsNeverGiven(),
+                report.coverage().neverReached(),
+                report.coverage().rejectionsNeverGiven(),
                 reached,
                 cex == null ? null : CexJson.of(cex),
                 report.file(),

@@ -13,15 +13,11 @@ import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Explored;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
-import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Widening;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -210,7 +206,7 @@ public record ExploreReport(
     /** The design's own conditions that hold in no state. Only a complete search can show that. */
     private List<String> unreachableConditions() {
         boolean complete = left.isEmpty() && rows.stream().allMatch(ExplorationResult::isExhausted);
-        return complete ? commonToAllPresets(ExplorationResult::conditionsNeverMet) : List.of();
+        return complete ? coverage().commonToAllPresets(ExplorationResult::conditionsNeverMet) : List.of();
     }
 
     private String describeUnreachableConditions() {
@@ -246,37 +242,6 @@ public record ExploreReport(
         return lines;
     }
 
-    /**
-     * Says in which presets progress was proven: that calls in progress can finish, and that all memory can then be
-     * freed. Empty after a failure.
-     */
-    List<String> progress() {
-        if (hasFailed()) {
-            return List.of();
-        }
-        List<ExplorationResult> proven =
-                rows.stream().filter(ExplorationResult::provesProgress).toList();
-        List<String> lines = new ArrayList<>();
-        if (!proven.isEmpty()) {
-            // A busy state has work in progress, and an idle state has none.
-            // tested() counts the states in which a property was checked.
-            long busy = proven.stream()
-                    .mapToLong(row -> row.tested(Liveness.CALLS_FINISH))
-                    .sum();
-            long idle = proven.stream()
-                    .mapToLong(row -> row.tested(Liveness.TEARDOWN_FREES_ALL))
-                    .sum();
-            lines.add("progress: calls can finish from " + Phrases.count(busy, "busy state")
-                    + ", and teardown frees all memory from " + Phrases.count(idle, "idle state")
-                    + "; both may take steps that a preset disables");
-        }
-        if (proven.size() < rows.size()) {
-            lines.add("progress: not proven in " + Phrases.count(rows.size() - proven.size(), "preset")
-                    + ", as the search is incomplete");
-        }
-        return lines;
-    }
-
     /** The lines of the detailed text report, for --verbose. */
     public List<String> lines() {
         return new ExploreText(this).lines();
@@ -300,62 +265,8 @@ public record ExploreReport(
         return row.isExhausted() ? "exhausted" : "limit";
     }
 
-    // ---- coverage
-
-    /** The enabled operations that ran in no preset. */
-    public List<String> neverRan() {
-        return namesNeverCounted(ExplorationResult::taken);
-    }
-
-    /**
-     * Names what no preset has reached: the enabled operations that never ran, the properties whose precondition never
-     * held, and the races that never occurred.
-     */
-    public List<String> neverReached() {
-        List<String> never = new ArrayList<>(neverRan());
-        never.addAll(commonToAllPresets(ExplorationResult::preconditionsNeverMet));
-        never.addAll(commonToAllPresets(ExplorationResult::racesNeverReached));
-        return never;
-    }
-
-    /**
-     * The specification rejects an operation for one of several reasons. This lists the reasons that never occurred.
-     */
-    public List<String> rejectionsNeverGiven() {
-        return namesNeverCounted(ExplorationResult::rejections);
-    }
-
-    /** The number of possible reasons for rejecting an operation. */
-    int rejections() {
-        return sumOverPresets(ExplorationResult::rejections).size();
-    }
-
-    /** The names whose count is 0 in every preset. */
-    private List<String> namesNeverCounted(Function<ExplorationResult, Map<String, Long>> counts) {
-        return ExplorationResult.withoutCount(sumOverPresets(counts));
-    }
-
-    /** Adds up the counts of all presets, by name. */
-    private Map<String, Long> sumOverPresets(Function<ExplorationResult, Map<String, Long>> counts) {
-        Map<String, Long> sum = new TreeMap<>();
-        rows.forEach(row -> counts.apply(row).forEach((name, count) -> sum.merge(name, count, Long::sum)));
-        return sum;
-    }
-
-    /** Applies {@code names} to each preset, and returns the intersection of the lists. */
-    private List<String> commonToAllPresets(Function<ExplorationResult, List<String>> names) {
-        List<String> common = new ArrayList<>(rows.isEmpty() ? List.of() : names.apply(rows.get(0)));
-        rows.forEach(row -> common.retainAll(names.apply(row)));
-        return common;
-    }
-
-    /** How often the precondition of each property held, in all presets. */
-    public Map<String, Long> preconditions() {
-        return new TreeMap<>(sumOverPresets(ExplorationResult::preconditions));
-    }
-
-    /** Coverage counters, summed over all presets. */
-    public Map<String, Long> coverageCounts() {
-        return sumOverPresets(ExplorationResult::coverageCounts);
+    /** What the searches of all presets have reached together. */
+    public ExploreCoverage coverage() {
+        return new ExploreCoverage(rows);
     }
 }

@@ -2,9 +2,11 @@ package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
+import dev.pagetwin.spec.invariant.Liveness;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -29,17 +31,46 @@ final class ExploreText {
         lines.add("");
         lines.addAll(report.traceOfSpecification());
         if (!report.hasFailed()) {
-            report.progress().forEach(line -> lines.addAll(Wrap.words("", line)));
+            describeProgress().forEach(line -> lines.addAll(Wrap.words("", line)));
             lines.add("");
             lines.addAll(neverReachedTable());
             lines.add("");
-            lines.addAll(Wrap.words("never reached  ", joinOrNone(report.neverReached())));
+            lines.addAll(Wrap.words("never reached  ", joinOrNone(report.coverage().neverReached())));
             // A rejection is a reason for which an operation can be refused. It is "given" if the search has seen it.
-            int total = report.rejections();
-            int given = total - report.rejectionsNeverGiven().size();
+            int total = report.coverage().rejections();
+            int given = total - report.coverage().rejectionsNeverGiven().size();
             lines.addAll(Wrap.words("rejections given  ", given + " of " + total));
-            lines.addAll(Wrap.words("rejections never given  ", joinOrNone(report.rejectionsNeverGiven())));
+            lines.addAll(Wrap.words("rejections never given  ", joinOrNone(report.coverage().rejectionsNeverGiven())));
             lines.addAll(Wrap.words("arguments never taken  ", argumentsNeverTaken()));
+        }
+        return lines;
+    }
+
+    /**
+     * Says in which presets progress was proven: that calls in progress can finish, and that all memory can then be
+     * freed.
+     */
+    private List<String> describeProgress() {
+        List<ExplorationResult> rows = report.rows();
+        List<ExplorationResult> proven =
+                rows.stream().filter(ExplorationResult::provesProgress).toList();
+        List<String> lines = new ArrayList<>();
+        if (!proven.isEmpty()) {
+            // A busy state has work in progress, and an idle state has none.
+            // tested() counts the states in which a property was checked.
+            long busy = proven.stream()
+                    .mapToLong(row -> row.tested(Liveness.CALLS_FINISH))
+                    .sum();
+            long idle = proven.stream()
+                    .mapToLong(row -> row.tested(Liveness.TEARDOWN_FREES_ALL))
+                    .sum();
+            lines.add("progress: calls can finish from " + Phrases.count(busy, "busy state")
+                    + ", and teardown frees all memory from " + Phrases.count(idle, "idle state")
+                    + "; both may take steps that a preset disables");
+        }
+        if (proven.size() < rows.size()) {
+            lines.add("progress: not proven in " + Phrases.count(rows.size() - proven.size(), "preset")
+                    + ", as the search is incomplete");
         }
         return lines;
     }

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.SeededBugSearch;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Hunted;
@@ -29,7 +29,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param left the bugs not searched because of an interrupt
  */
 public record HuntReport(long seed, List<Row> rows, List<String> left) {
-
     /**
      * The result for one bug.
      * @param caught the result of the search; its counterexample is null if the bug was not found
@@ -37,7 +36,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
      * @param file the status of its counterexample file; empty if none was requested
      * @param nanos the time spent searching and shrinking
      */
-    public record Row(Hunt.Detected caught, String file, long nanos) {}
+    public record Row(SeededBugSearch.Detected caught, String file, long nanos) {}
 
     /** Whether every bug was found. */
     public boolean all() {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.twin.Compare;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
@@ -17,7 +17,7 @@ class BugsExploredLargeTest {
     @ParameterizedTest
     @MethodSource("dev.pagetwin.checker.model.explore.BugsExploredTest#tiny")
     void aPlainRunIsAsShortAndShowsTheBug(SeededBug bug) throws IOException {
-        Counterexample plain = Hunt.shortest(
+        Counterexample plain = ExhaustiveTraceSimplifier.shortest(
                 bug.design(), Compare.STATE, bug, BugsExploredTest.preset(bug), BugsExploredTest.found(bug));
         assertThat(plain.steps()).hasSize(bug.shortest());
         assertThat(plain.minimal().text()).isEqualTo(bug.shortest() + " steps, shortest possible");

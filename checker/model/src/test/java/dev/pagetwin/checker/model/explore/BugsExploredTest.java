@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explain.Proof;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -77,7 +77,7 @@ class BugsExploredTest {
                                 .onlyMatching(bug::shownBy),
                         Options.defaults())
                 .failing());
-        Counterexample shortest = Hunt.shortest(bug.design(), Compare.STATE, bug, preset(bug), failing);
+        Counterexample shortest = ExhaustiveTraceSimplifier.shortest(bug.design(), Compare.STATE, bug, preset(bug), failing);
         assertThat(shortest.minimal().text()).isEqualTo(bug.shortest() + " steps, shortest possible");
         assertThat(bug.shownBy(shortest.divergence())).isTrue();
         Proof proof = new Proof(shortest, bug.design());
@@ -99,7 +99,7 @@ class BugsExploredTest {
         List<Op> failing = Exploration.of(Question.all(preset, bug.design(), /* symmetry= */ false), Options.defaults())
                 .failing();
 
-        assertThat(Hunt.shortest(bug.design(), Compare.STATE, null, preset, failing)
+        assertThat(ExhaustiveTraceSimplifier.shortest(bug.design(), Compare.STATE, null, preset, failing)
                         .ops())
                 .isSubsetOf(preset.alphabet().stream().flatMap(List::stream).toList());
     }

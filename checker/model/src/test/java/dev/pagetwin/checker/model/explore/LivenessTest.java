@@ -11,7 +11,7 @@ import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.Reference;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.report.ExploreReport;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -71,7 +71,7 @@ class LivenessTest {
         ExplorationResult result =
                 explore(Question.all(preset, design, /* symmetry= */ false).comparing(Compare.REFINEMENT));
         assertThat(result.compare()).isEqualTo(Compare.PROGRESS);
-        String text = Counterexamples.print(Hunt.shortest(design, result.compare(), null, preset, result.failing()));
+        String text = Counterexamples.print(ExhaustiveTraceSimplifier.shortest(design, result.compare(), null, preset, result.failing()));
         CexFile file = new CexFile("found", text, Counterexamples.parse("found", text));
         assertThat(new Replay(Run::of).findings(file, design, Designs.reference()))
                 .isEmpty();

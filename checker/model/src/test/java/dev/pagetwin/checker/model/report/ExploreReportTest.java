@@ -45,7 +45,7 @@ class ExploreReportTest {
         assertThat(report.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
         assertThat(report.sentence())
                 .isEqualTo("INCONCLUSIVE: tiny-boast, enabled but never run: swapoff.finish, swapon");
-        assertThat(report.neverReached()).contains("swapoff.finish", "swapon");
+        assertThat(report.coverage().neverReached()).contains("swapoff.finish", "swapon");
     }
 
     @Test
@@ -67,7 +67,7 @@ class ExploreReportTest {
     void listsCoverageGaps() throws IOException {
         ExploreReport report = report(UNMAP, /* strict= */ true, Question.ANY);
         assertThat(report.verdict()).isEqualTo(Verdict.PASS);
-        assertThat(report.rejectionsNeverGiven())
+        assertThat(report.coverage().rejectionsNeverGiven())
                 .contains("fault not-permitted", "munmap out-of-range")
                 .doesNotContain("exit last-mm", "swapon swap-not-off");
         assertThat(String.join("\n", report.lines()))
@@ -83,7 +83,7 @@ class ExploreReportTest {
         assertThat(never.getAsJsonArray("preconditions").toString()).doesNotContain("FlagAfterTags");
         assertThat(never.getAsJsonArray("races").toString()).contains("copying with swapoff");
         assertThat(never.getAsJsonArray("rejections").size())
-                .isEqualTo(report.rejectionsNeverGiven().size());
+                .isEqualTo(report.coverage().rejectionsNeverGiven().size());
     }
 
     @Test

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.HarmReader;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.twin.steps.StepGroups;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Presets;
@@ -92,7 +92,7 @@ class FailureTextTest {
         raced.add(2, raced.remove(4));
 
         assertThat(StepGroups.of(natural.bounds(), raced).overlaps()).isPositive();
-        assertThat(Hunt.plain(Presets.get(bug.preset()), bug.design(), natural.compare(), raced, bug.mustBreak())
+        assertThat(ExhaustiveTraceSimplifier.plain(Presets.get(bug.preset()), bug.design(), natural.compare(), raced, bug.mustBreak())
                         .ops())
                 .isEqualTo(natural.ops());
     }

@@ -7,7 +7,8 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.CexFileShrinker;
+import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Bounds;
@@ -98,17 +99,17 @@ class CommonCallsTest {
 
     @Test
     void shrinkingLeavesTheCommittedFileAsItIs() {
-        assertThat(Hunt.shrunk(COMMITTED, LEAK.design(), Stop.NEVER)).isSameAs(COMMITTED);
+        assertThat(CexFileShrinker.shrunk(COMMITTED, LEAK.design(), Stop.NEVER)).isSameAs(COMMITTED);
     }
 
     @Test
     void onlyTheShorterRunIsCalledTheShortest() {
         Preset preset = new Preset("test", "with MADV_FREE", BOUNDS, Preset.MORE, Set.of());
-        Counterexample shortest = Hunt.shortest(LEAK.design(), Compare.STATE, LEAK, preset, endingInMadvFree());
+        Counterexample shortest = ExhaustiveTraceSimplifier.shortest(LEAK.design(), Compare.STATE, LEAK, preset, endingInMadvFree());
         assertThat(shortest.ops()).isEqualTo(endingInMadvFree());
         assertThat(shortest.minimal().text()).isEqualTo("7 steps, shortest possible");
 
-        Counterexample shrunk = Hunt.shrunk(shortest, LEAK.design(), Stop.NEVER);
+        Counterexample shrunk = CexFileShrinker.shrunk(shortest, LEAK.design(), Stop.NEVER);
         assertThat(shrunk.ops()).isEqualTo(COMMITTED.ops());
         assertThat(shrunk.minimal().text()).isEqualTo("8 steps, no step can be dropped");
     }

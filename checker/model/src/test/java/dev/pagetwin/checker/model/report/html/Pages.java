@@ -6,7 +6,7 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.Minimal;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.SeededBugSearch;
 import dev.pagetwin.checker.model.report.CheckReport;
 import dev.pagetwin.checker.model.report.CoreReport;
 import dev.pagetwin.checker.model.report.HuntReport;
@@ -80,15 +80,15 @@ public final class Pages {
         List<RunPage.Found> found = new ArrayList<>();
         for (String id : List.of("unuse-forgets-restore", "free-keeps-flag", "swap-free-before-restore")) {
             Counterexample cex = of(id);
-            rows.add(new HuntReport.Row(new Hunt.Detected(bug(id), 1234, cex, cex.ops()), "", 1_500_000_000));
+            rows.add(new HuntReport.Row(new SeededBugSearch.Detected(bug(id), 1234, cex, cex.ops()), "", 1_500_000_000));
             found.add(CexPage.link(cex));
         }
         rows.add(new HuntReport.Row(
-                new Hunt.Detected(bug("split-forgets-tail-flag"), 9, null, List.of()), "", 1_000_000));
+                new SeededBugSearch.Detected(bug("split-forgets-tail-flag"), 9, null, List.of()), "", 1_000_000));
         Throughput throughput = new Throughput();
         throughput.at("all bugs", 0);
         throughput.at("all bugs", 3711);
-        return RunPages.of(new HuntReport(1, rows, List.of()), found, throughput);
+        return HuntPage.of(new HuntReport(1, rows, List.of()), found, throughput);
     }
 
     /** The HTML report of a check with no coverage. */
@@ -109,7 +109,7 @@ public final class Pages {
                 0,
                 /* interrupted= */ false,
                 List.of());
-        return RunPages.of(report, List.of(), new Throughput());
+        return CheckPage.of(report, List.of(), new Throughput());
     }
 
     /** A copy with another title, description and root cause. */

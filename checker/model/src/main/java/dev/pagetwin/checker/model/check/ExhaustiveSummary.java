@@ -1,0 +1,150 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.explore.ExplorationResult;
+import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.report.ExploreReport;
+import dev.pagetwin.checker.model.report.Scope;
+import dev.pagetwin.checker.model.report.Scope.Heading;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Widening;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.ToIntFunction;
+
+/**
+ * Writes the texts with which an {@link ExhaustiveCheck} says what it has tested: the heading and the notes of the
+ * full report, and the few lines above the verdict. A <em>row</em> is the result of searching one <em>preset</em>,
+ * which is a small, named machine configuration.
+ */
+final class ExhaustiveSummary {
+    private final ExhaustiveCheck check;
+    private final ExhaustivePlan plan;
+
+    /** The implementation under test. */
+    private final Design design;
+
+    ExhaustiveSummary(ExhaustiveCheck check) {
+        this.check = check;
+        this.plan = new ExhaustivePlan(check);
+        this.design = check.design();
+    }
+
+    /** What is searched, for the report's heading. */
+    String heading() {
+        String symmetry = ", symmetry " + (plan.usesSymmetry() ? "on" : "off");
+        if (check.specOnly()) {
+            return "the specification alone" + symmetry;
+        }
+        SeededBug wanted = check.wanted();
+        String bug = wanted == null ? "" : " with bug " + wanted.id();
+        return "design " + design.name() + bug + symmetry;
+    }
+
+    /** The lines that are printed without {@code --verbose}: what was tested and, after a pass, what was not. */
+    List<String> briefLines(ExploreReport report, List<String> tableNotes) {
+        List<ExplorationResult> rows = report.rows();
+        Scope scope = new Scope(describeTested(rows));
+        if (rows.stream().anyMatch(row -> row.failing() != null)) {
+            List<String> lines = new ArrayList<>(scope.lines());
+            // A failure of the specification alone has no counterexample file, so its steps are printed here.
+            lines.addAll(report.traceOfSpecification());
+            return lines;
+        }
+        scope.add(Heading.REVIEW, DesignCoverage.needingReview(report.forReview()))
+                .add(Heading.NOTE, notesOnOtherChoices(rows))
+                .add(Heading.NOTE, tableNotes)
+                // This command runs a model, and never Linux's own code.
+                .add(Heading.NOT_TESTED, Scope.LINUX)
+                .add(Heading.NOT_TESTED, "larger machines, and other combinations of features")
+                // Reservations are the parts of the design that were not checked.
+                .add(Heading.NOT_TESTED, design.reservations())
+                .add(
+                        Heading.NOT_TESTED,
+                        DesignCoverage.inapplicable(DesignPresets.skipReasons(plan.selectedPresets(), design)));
+        if (!report.coverage().neverRan().isEmpty()) {
+            scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(3, report.coverage().neverRan()));
+        }
+        // The summary must stay short. It leaves room for the verdict and one other line, and refers to --verbose for
+        // the rest.
+        return scope.linesAbove(report.conclusion(), /* otherLines= */ 1, "--verbose");
+    }
+
+    /** Says what was tested: the subject, the presets and their largest sizes. */
+    private String describeTested(List<ExplorationResult> rows) {
+        List<Preset> searched =
+                rows.stream().map(row -> row.question().preset()).toList();
+        SeededBug wanted = check.wanted();
+        String subject = wanted == null ? Scope.subject(design) : "the seeded bug " + wanted.id();
+        boolean complete = rows.stream().allMatch(row -> row.isExhausted() && row.failing() == null);
+        int processes = largest(searched, Bounds::mms);
+        String tested = check.specOnly() ? "the specification alone" : subject + " against the specification";
+        String where = (complete ? "in every state of " : "in some states of ")
+                + Phrases.first(2, searched.stream().map(Preset::name).toList());
+        String sizes = (processes == 1 ? "1 process" : processes + " processes") + ", "
+                + Phrases.count(largest(searched, Bounds::pages), "page") + " and "
+                + Phrases.count(largest(searched, Bounds::slots), "swap slot");
+        return tested + ", " + where + ", with up to " + sizes + describeSituationsReached(rows);
+    }
+
+    /**
+     * Names the special situations that widened presets have reached. A widened preset is a larger variant of another
+     * preset, made to reach one rare situation. The report names that situation, since the sizes alone would not show
+     * it.
+     */
+    private static String describeSituationsReached(List<ExplorationResult> rows) {
+        Set<String> goals = new TreeSet<>();
+        for (ExplorationResult row : rows) {
+            Widening widening = row.question().preset().widening();
+            // wideStates() counts the states that are in that situation, and goal() describes the situation.
+            if (widening != null && row.wideStates() > 0) {
+                goals.add(widening.goal());
+            }
+        }
+        return goals.isEmpty() ? "" : "; it reached " + String.join(", and ", goals);
+    }
+
+    private static int largest(List<Preset> searched, ToIntFunction<Bounds> size) {
+        return searched.stream().map(Preset::bounds).mapToInt(size).max().orElse(0);
+    }
+
+    /** The notes of the full report. */
+    List<String> notes(List<Question> questions, List<ExplorationResult> rows, boolean failed) {
+        List<String> notes = new ArrayList<>(symmetryNotes(questions));
+        notes.addAll(DesignPresets.notes(plan.selectedPresets(), design));
+        notes.addAll(notesOnOtherChoices(rows));
+        notes.addAll(DesignCoverage.notes(design, failed));
+        return notes;
+    }
+
+    /**
+     * A note if some steps of the design differ from the reference implementation's, in ways that the specification
+     * allows.
+     */
+    private static List<String> notesOnOtherChoices(List<ExplorationResult> rows) {
+        long differing = rows.stream().mapToLong(ExplorationResult::differing).sum();
+        return differing == 0
+                ? List.of()
+                : List.of(DesignCoverage.otherChoices(Phrases.count(differing, "transition")));
+    }
+
+    /** A note if symmetry reduction was requested, but could not be used everywhere. */
+    private List<String> symmetryNotes(List<Question> questions) {
+        if (check.symmetry() && !plan.usesSymmetry()) {
+            return List.of("symmetry is off: " + design.origin().whySymmetryIsOff());
+        }
+        List<String> withoutSymmetry = questions.stream()
+                .filter(question -> plan.usesSymmetry() && !question.symmetry())
+                .map(question -> question.preset().name())
+                .toList();
+        return withoutSymmetry.isEmpty()
+                ? List.of()
+                : List.of("symmetry is off where the numbers of frames matter: " + Phrases.first(3, withoutSymmetry));
+    }
+}

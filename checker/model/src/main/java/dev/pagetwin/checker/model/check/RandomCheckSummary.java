@@ -1,0 +1,92 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.report.CheckReport;
+import dev.pagetwin.checker.model.report.CheckText;
+import dev.pagetwin.checker.model.report.Scope;
+import dev.pagetwin.checker.model.report.Scope.Heading;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.coverage.Coverage;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.IntSupplier;
+
+/**
+ * Writes the texts with which a {@link RandomCheck} says what it has and has not tested: the lines above the verdict,
+ * and the notes of the full report.
+ *
+ * @param design the implementation under test
+ * @param isUserDesign false in pagetwin's self-test, which tests the reference implementation
+ * @param selectedPresets the named machine configurations that the user has selected
+ */
+record RandomCheckSummary(Design design, boolean isUserDesign, List<Preset> selectedPresets) {
+    /** The lines above the verdict with {@code --verbose}. */
+    List<String> verboseLines(CheckReport report) {
+        List<String> lines = new ArrayList<>(CheckText.details(report));
+        lines.addAll(CheckText.scope(report).lines());
+        return lines;
+    }
+
+    /**
+     * The lines above the verdict without {@code --verbose}.
+     *
+     * @param leftOut the kinds of run that the search did not get to
+     * @param linesOfCaller gives the number of lines that the caller of the check prints besides these
+     */
+    List<String> briefLines(CheckReport report, List<String> leftOut, IntSupplier linesOfCaller) {
+        Scope scope = CheckText.scope(report);
+        if (report.divergence() != null) {
+            return scope.lines();
+        }
+        Set<String> inapplicable = new TreeSet<>(DesignPresets.skipReasons(selectedPresets, design));
+        // Add the reasons why files were skipped. The self-test skips only the files that need a real kernel. It needs
+        // no such line, since the summary already says that no kernel was tested.
+        if (isUserDesign) {
+            inapplicable.addAll(report.replayed().skips().keySet());
+        }
+        scope.add(Heading.REVIEW, DesignCoverage.needingReview(report.coverage().forReview()))
+                .add(Heading.NOTE, notesOnOtherChoices(report.coverage()))
+                // Reservations are the parts of the design that were not checked.
+                .add(Heading.NOT_TESTED, design.reservations())
+                .add(Heading.NOT_TESTED, leftOut)
+                .add(Heading.NOT_TESTED, DesignCoverage.inapplicable(inapplicable))
+                // The probe measures which parts of the design's own code have run.
+                .add(Heading.COVERAGE, design.probe().coverageNotes());
+        // The summary must stay short. Besides the verdict, leave room for one other line and for the caller's lines.
+        int otherLines = 1 + linesOfCaller.getAsInt();
+        return scope.linesAbove(report.conclusion(), otherLines, "--verbose");
+    }
+
+    /** The notes of the full report, for {@code --verbose}, JSON and HTML. */
+    List<String> notes(long extraSteps, Coverage coverage, boolean failed) {
+        List<String> notes = new ArrayList<>();
+        if (extraSteps > 0) {
+            notes.add(String.format(
+                    Locale.ROOT, "ran %,d steps past the budget because coverage was incomplete", extraSteps));
+        }
+        notes.addAll(DesignPresets.notes(selectedPresets, design));
+        notes.addAll(coverage.reviewNotes());
+        if (!failed) {
+            notes.addAll(notesOnOtherChoices(coverage));
+        }
+        notes.addAll(DesignCoverage.notes(design, failed));
+        if (!failed) {
+            notes.addAll(design.probe().coverageNotes());
+        }
+        return notes;
+    }
+
+    /**
+     * A note if some steps of the design differ from the reference implementation's, in ways that the specification
+     * allows.
+     */
+    private static List<String> notesOnOtherChoices(Coverage coverage) {
+        List<String> differing = coverage.differing();
+        return differing.isEmpty() ? List.of() : List.of(DesignCoverage.otherChoices(Phrases.first(3, differing)));
+    }
+}

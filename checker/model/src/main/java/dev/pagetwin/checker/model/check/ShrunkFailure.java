@@ -1,0 +1,96 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.random.PlannedRun;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.report.CheckReport;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.NotRepeated;
+import dev.pagetwin.checker.model.twin.UnshrunkFailure;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The failure that has ended a {@link RandomCheck}, after it was shrunk and its counterexample file was written. The
+ * factory methods do both.
+ *
+ * @param testResult the failed test that the user sees
+ * @param forReport the failure as the {@link CheckReport} holds it
+ */
+record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
+    /**
+     * Shrinks a failure of the random search. If the result is still long, searches for a shorter counterexample.
+     *
+     * @param schedule the runs of the search that has found the failure
+     * @param isNew selects the failures that may be reported instead
+     */
+    static ShrunkFailure ofRandomSearch(
+            RunSchedule schedule, RandomSearch.Found found, Predicate<RandomSearch.Found> isNew, RunContext context) {
+        Hunt shrinker = new Hunt(context.seed(), context.stop());
+        Supplier<Counterexample> shrinking =
+                () -> shrinker.searchingAgainIfLong(schedule, found, isNew, context.progress());
+        return shrinkAndWrite(schedule.design(), schedule.compare(), found, shrinking, context);
+    }
+
+    /**
+     * Shrinks the failure of the reference implementation's test suite, or returns null if the suite has passed.
+     *
+     * <p>The suite also runs other designs, which build on the reference implementation. If the same steps fail on the
+     * reference implementation too, the bug is there, and so they are shrunk there.
+     *
+     * @param compare what is compared after each step of the reference implementation
+     */
+    static @Nullable ShrunkFailure ofSuite(SuiteCheck suite, Compare compare, RunContext context) {
+        PlannedRun failedRun = suite.failed();
+        RandomSearch.Found found = suite.found();
+        if (failedRun == null || found == null) {
+            return null;
+        }
+        RandomSearch.Found failureOfReference = found.onReference();
+        if (failureOfReference != null) {
+            return shrinkOnce(Designs.reference(), compare, failureOfReference, context);
+        }
+        return shrinkOnce(failedRun.design(), failedRun.compare(), found, context);
+    }
+
+    /** Shrinks a failure, and does not search for a shorter one. */
+    private static ShrunkFailure shrinkOnce(
+            Design design, Compare compare, RandomSearch.Found found, RunContext context) {
+        Hunt shrinker = new Hunt(context.seed(), context.stop());
+        return shrinkAndWrite(design, compare, found, () -> shrinker.design(design, compare, found), context);
+    }
+
+    private static ShrunkFailure shrinkAndWrite(
+            Design design,
+            Compare compare,
+            RandomSearch.Found found,
+            Supplier<Counterexample> shrinking,
+            RunContext context) {
+        String activity = "shrinking a failure of " + Phrases.count(found.ops().size(), "step");
+        context.progress().at(activity, /* steps= */ 0, /* max= */ 0);
+        try {
+            Counterexample cex = shrinking.get();
+            // The signature is the text by which a baseline file would list this failure.
+            String signature = Failures.signature(found.divergence());
+            TestResult written = Failures.writer(context).write(cex, design, /* notes= */ List.of());
+            String fileName = cex.id() + Counterexamples.EXTENSION;
+            return new ShrunkFailure(
+                    written.withSignature(signature),
+                    new CheckReport.Failure(found.preset().name(), fileName, cex));
+        } catch (NotRepeated e) {
+            // The same steps have not failed again, so they cannot be shrunk.
+            throw UnshrunkFailure.notRepeated(
+                    design, found.preset().bounds(), compare, found.ops(), found.divergence());
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package dev.pagetwin.checker.model.explain;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.cex.shrink.MinimisedRun;
+import dev.pagetwin.checker.model.random.Limit;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Shrinks a counterexample that was read from a file, for the command {@code shrink}. The command first calls
+ * {@link #shrunk}. If the steps have changed, it then calls {@link #withRecomputedHarm}, because the file's
+ * <em>harm</em> (the effect that user space sees, such as lost tags) belongs to the old steps.
+ */
+public final class CexFileShrinker {
+    private CexFileShrinker() {}
+
+    /** Shrinks a counterexample until done or cancelled. Returns the same object if nothing changes. */
+    public static Counterexample shrunk(Counterexample cex, Design design, Stop stop) {
+        // Take the failure's identity from a replay and not from the file. An earlier version of the checker may have
+        // written the file, without all properties that its steps break now.
+        Run replay = Run.of(cex.bounds(), design, cex.compare(), cex.ops());
+        FailureIdentity identity = FailureIdentity.of(CounterexampleDrafts.requireFailure(replay.divergence(), design));
+        MinimisedRun minimised =
+                CounterexampleDrafts.minimise(cex.bounds(), design, cex.compare(), cex.ops(), identity, stop);
+        if (minimised.ops().equals(cex.ops())) {
+            return cex;
+        }
+        // A counterexample records its length before shrinking. If it was shrunk before, keep that first length.
+        Integer recordedLength = cex.minimal().from();
+        int originalLength = recordedLength == null ? minimised.originalSteps() : recordedLength;
+        return cex.withRun(minimised.run(), CounterexampleDrafts.lengthClaim(minimised, originalLength));
+    }
+
+    /**
+     * Recomputes the user-visible effect of a counterexample whose steps have changed. First tries the steps that led
+     * to the effect in {@code before}, the counterexample as it was before the change.
+     */
+    public static Counterexample withRecomputedHarm(
+            Counterexample changed, Counterexample before, Design design, Stop stop) {
+        End old = before.end();
+        List<Op> oldStepsToHarm = old == null
+                ? List.of()
+                : old.steps().stream().map(Counterexample.Step::op).toList();
+        // This is null if the old steps no longer lead to any harm.
+        End end = End.afterFurtherSteps(changed, design, oldStepsToHarm);
+        if (end != null) {
+            return changed.withEnd(end);
+        }
+        // The old steps show no harm any more, so search for new ones.
+        // Preset.MORE lists all optional groups of operations, and the empty set disables none of them.
+        Preset withAllOperations =
+                new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.MORE, Set.of());
+        return HarmSearch.withHarm(
+                changed,
+                design,
+                withAllOperations,
+                Limit.ofSteps(CounterexampleDrafts.MIN_STEPS_FOR_HARM).or(stop));
+    }
+}

@@ -1,0 +1,139 @@
+package dev.pagetwin.checker.model.explain;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.DesignField;
+import dev.pagetwin.checker.model.cex.Minimal;
+import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.cex.shrink.MinimisedRun;
+import dev.pagetwin.checker.model.cex.shrink.Minimiser;
+import dev.pagetwin.checker.model.cex.shrink.NoFailureToShrink;
+import dev.pagetwin.checker.model.design.ReferenceBug;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Turns the failing steps that an exhaustive search has found (its <em>trace</em>) into a {@link Counterexample}, for
+ * the commands {@code explore} and {@code shrink --exhaustive}.
+ *
+ * <p>The search is breadth first, so its trace is normally as short as possible already. This class only makes the
+ * steps simpler. It stays within the search's <em>preset</em>, which is a machine size with a set of allowed
+ * operations. The <em>design</em> is the implementation under test.
+ */
+public final class ExhaustiveTraceSimplifier {
+    private ExhaustiveTraceSimplifier() {}
+
+    /**
+     * Builds a simplified counterexample from a shortest trace of the exhaustive search. {@code bug} is null unless the
+     * bug is seeded.
+     *
+     * @throws Unsupported if the trace does not fail when it is replayed from boot
+     */
+    public static Counterexample shortest(
+            Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
+        // This throws if the reference implementation fails the same steps.
+        ReferenceBug.throwIfReferenceFailsToo(preset.bounds(), design, ops);
+        // The simplified run must still violate the seeded bug's property. That cannot be asked of a bug that is
+        // compared by results alone, because that comparison checks no properties.
+        List<String> mustBreak = List.of();
+        if (bug != null && bug.compare() != Compare.RESULTS) {
+            mustBreak = bug.mustBreak();
+        }
+        Counterexample draft;
+        if (compare == Compare.PROGRESS) {
+            draft = draftOfDeadlock(design, preset, ops);
+        } else {
+            Run simplified = plain(preset, design, compare, ops, mustBreak);
+            Minimal lengthClaim = new Minimal(ops.size(), /* from= */ null, Minimal.Claim.SHORTEST);
+            draft = describedDraft(design, compare, preset, simplified, lengthClaim);
+        }
+        return bug == null ? draft.withIdFromSteps() : CounterexampleDrafts.namedAfter(bug, draft);
+    }
+
+    /**
+     * Shrinks and describes a trace that ends in a deadlock. An earlier state of the trace may already be deadlocked,
+     * so this trace need not be the shortest.
+     */
+    private static Counterexample draftOfDeadlock(Design design, Preset preset, List<Op> ops) {
+        Run stalled = Run.of(preset.bounds(), design, Compare.PROGRESS, ops);
+        Divergence deadlock = CounterexampleDrafts.requireFailure(stalled.divergence(), design);
+        FailureIdentity identity = FailureIdentity.of(deadlock);
+        MinimisedRun shrunk = minimiseWithinPreset(
+                preset, design, Compare.PROGRESS, stalled.ops(), identity, /* maxSteps= */ Integer.MAX_VALUE);
+        Minimal lengthClaim = CounterexampleDrafts.lengthClaim(shrunk, ops.size());
+        return describedDraft(design, Compare.PROGRESS, preset, shrunk.run(), lengthClaim);
+    }
+
+    /** A counterexample of the run that lacks only its name. */
+    private static Counterexample describedDraft(
+            Design design, Compare compare, Preset preset, Run run, Minimal lengthClaim) {
+        Counterexample draft = Counterexample.ofFailingRun(
+                CounterexampleDrafts.UNNAMED,
+                DesignField.of(design),
+                CounterexampleDrafts.presetName(preset),
+                preset.bounds(),
+                compare,
+                run,
+                lengthClaim,
+                "exhaustive search");
+        // The end of a counterexample holds the failure's effect on user space.
+        End end = End.atFailingStep(draft, design);
+        List<String> description = DescriptionDraft.of(draft.steps(), end);
+        return draft.withEnd(end).withDescription(description, CounterexampleDrafts.NO_ROOT_CAUSE);
+    }
+
+    /**
+     * Simplifies a shortest run without changing its length. The result has the same failure, uses only the preset's
+     * operations, and breaks the given properties.
+     *
+     * @throws Unsupported if the run does not fail at its last operation
+     */
+    public static Run plain(Preset preset, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
+        Run found = Run.of(preset.bounds(), design, compare, ops);
+        boolean tookAllSteps = found.ops().size() == ops.size();
+        // A replay that fails too early has not repeated the failure, and counts as no failure.
+        Divergence divergence = CounterexampleDrafts.requireFailure(tookAllSteps ? found.divergence() : null, design);
+        FailureIdentity identity = FailureIdentity.of(divergence).withViolatedProperties(mustBreak);
+        MinimisedRun simplified = minimiseWithinPreset(preset, design, compare, ops, identity, ops.size());
+        // The exhaustive search has shown that no shorter run has the wanted failure. So a simplified run of another
+        // length is discarded.
+        return simplified.ops().size() == ops.size() ? simplified.run() : found;
+    }
+
+    /** Shrinks using only the preset's operations, because the kernel that the preset models may lack the others. */
+    private static MinimisedRun minimiseWithinPreset(
+            Preset preset, Design design, Compare compare, List<Op> ops, FailureIdentity identity, int maxSteps) {
+        // The alphabet of a preset is the list of all steps that it allows, and a letter is one entry of that list. A
+        // candidate of the shrinker is replayed without the steps that are not in the alphabet.
+        Set<Op> enabled = new HashSet<>();
+        preset.alphabet().forEach(enabled::addAll);
+        Bounds bounds = preset.bounds();
+        UnaryOperator<List<Op>> onlyEnabled = candidate -> candidate.stream()
+                .filter(op -> enabled.contains(Preset.letterOf(op)))
+                .toList();
+        try {
+            return Minimiser.minimise(
+                    bounds,
+                    ops,
+                    identity,
+                    candidate -> Run.of(bounds, design, compare, onlyEnabled.apply(candidate)),
+                    ReplayCost.shrinkBudget(bounds, ops.size()),
+                    maxSteps);
+        } catch (NoFailureToShrink e) {
+            throw design.notRepeated();
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package dev.pagetwin.checker.model.explain;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.cex.shrink.MinimisedRun;
+import dev.pagetwin.checker.model.random.Limit;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Runs random tests until a seeded (deliberately planted) bug shows, and shrinks the failing run to a counterexample.
+ * The command {@code hunt} does this for every seeded bug, to test the checker itself.
+ */
+public final class SeededBugSearch {
+    private final long seed;
+    private final Stop stop;
+
+    /** The {@code seed} drives the random search. The {@code stop} signal cancels both searching and shrinking. */
+    public SeededBugSearch(long seed, Stop stop) {
+        this.seed = seed;
+        this.stop = stop;
+    }
+
+    /**
+     * The result of searching for a seeded bug.
+     *
+     * @param bug the seeded bug
+     * @param steps the number of steps executed
+     * @param counterexample the shrunk run, or null if the bug was not reproduced within the limit
+     * @param found the run before shrinking; empty if there is none
+     */
+    public record Detected(
+            SeededBug bug, long steps, @Nullable Counterexample counterexample, List<Op> found) {}
+
+    /** Runs random tests in the seeded bug's preset until one reproduces it, then shrinks that run. */
+    public Detected bug(SeededBug bug, Compare compare, Limit limit, Progress progress) {
+        Preset preset = Presets.get(bug.preset());
+        RandomSearch search = new RandomSearch(preset, bug.design(), compare);
+        RandomSearch.Found found = search.run(seed, limit.or(stop), progress, run -> bug.shownBy(run.divergence()));
+        long steps = search.coverage().steps();
+        if (found == null) {
+            return new Detected(bug, steps, /* counterexample= */ null, /* found= */ List.of());
+        }
+        // The shrunk run must fail in the same way, and still break the properties that the bug is known to break.
+        FailureIdentity identity = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
+        MinimisedRun minimised =
+                CounterexampleDrafts.minimise(preset.bounds(), bug.design(), compare, found.ops(), identity, stop);
+        Counterexample draft = CounterexampleDrafts.draftOf(
+                bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
+        // The search for harm may take as many steps as the search for the bug has taken.
+        long stepsForHarm = Math.max(CounterexampleDrafts.MIN_STEPS_FOR_HARM, steps);
+        Counterexample described =
+                CounterexampleDrafts.withHarmAndDescription(draft, bug.design(), preset, stepsForHarm, stop);
+        return new Detected(bug, steps, CounterexampleDrafts.namedAfter(bug, described), found.ops());
+    }
+}

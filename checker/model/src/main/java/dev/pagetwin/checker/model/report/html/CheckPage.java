@@ -1,0 +1,141 @@
+package dev.pagetwin.checker.model.report.html;
+
+import dev.pagetwin.checker.common.report.RunPage;
+import dev.pagetwin.checker.common.report.RunPage.Found;
+import dev.pagetwin.checker.common.report.RunPage.Section;
+import dev.pagetwin.checker.model.report.CheckJson;
+import dev.pagetwin.checker.model.report.CheckReport;
+import dev.pagetwin.checker.model.twin.coverage.Coverage;
+import dev.pagetwin.checker.model.twin.coverage.ImpossibleRaces;
+import dev.pagetwin.checker.model.twin.coverage.InFlight;
+import dev.pagetwin.checker.model.twin.coverage.RaceCoverage;
+import dev.pagetwin.spec.op.catalog.Ops;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Builds the HTML report of {@code check}, the command that replays stored counterexamples and then runs random tests
+ * in each <em>preset</em> (a machine size with a set of allowed operations).
+ *
+ * <p>The report is a list of {@link Section}s, each with a title, a note, a chart, and the headings and rows of a
+ * table. A heading that begins with {@code >} aligns its column to the right.
+ */
+public final class CheckPage {
+    private CheckPage() {}
+
+    /** Builds the report, with links to the pages of the counterexamples. Sections that depend on timing come last. */
+    public static RunPage of(CheckReport report, List<Found> cexLinks, Throughput throughput) {
+        List<Section> sections = new ArrayList<>();
+        sections.add(RunPages.propertiesSection(report.coverage().preconditions()));
+        sections.add(operationsSection(report.coverage()));
+        sections.add(racesSection(report.coverage().races()));
+        sections.add(replaySection(report));
+        sections.add(presetsSection(report));
+        RunPages.addThroughputSection(sections, throughput, "steps per second");
+
+        List<String> notes = new ArrayList<>();
+        notes.add("design " + report.design() + ", seed " + report.seed() + ", " + report.limit());
+        report.inventory().forEach((part, covered) -> notes.add(part + ": " + covered));
+        notes.addAll(report.notes());
+        return new RunPage("check", report.verdictLine(), notes, cexLinks, sections, CheckJson.of(report));
+    }
+
+    private static Section operationsSection(Coverage coverage) {
+        // The chart counts the steps that succeeded (taken) or returned an error (failed), but not the rejected steps.
+        Map<String, Long> timesRun = new LinkedHashMap<>();
+        List<List<String>> rows = new ArrayList<>();
+        Ops.KINDS.forEach(kind -> {
+            Coverage.Counts counts = coverage.operations().getOrDefault(kind.name(), new Coverage.Counts());
+            timesRun.put(kind.name(), counts.taken() + counts.failed());
+            rows.add(List.of(
+                    kind.name(),
+                    Plots.grouped(counts.taken()),
+                    Plots.grouped(counts.failed()),
+                    Plots.grouped(counts.rejections())));
+        });
+        return new Section(
+                "Operations",
+                "How often each happened (log scale).",
+                Plots.bars("How often each operation happened", timesRun),
+                List.of("operation", ">taken", ">failed", ">rejected"),
+                rows);
+    }
+
+    /**
+     * A grid with a cell for each <em>race</em>: an operation that runs while an activity, such as a page's writeback,
+     * is in progress. {@link InFlight#ALL} lists the activities. The table lists the possible races that never
+     * occurred.
+     */
+    private static Section racesSection(RaceCoverage races) {
+        List<String> activityNames = InFlight.ALL.stream().map(InFlight::name).toList();
+        List<List<Plots.Cell>> cells = new ArrayList<>();
+        List<List<String>> missed = new ArrayList<>();
+        for (int activity = 0; activity < activityNames.size(); activity++) {
+            List<Plots.Cell> row = new ArrayList<>();
+            for (int operation = 0; operation < Ops.KINDS.size(); operation++) {
+                RaceCoverage.Race race = new RaceCoverage.Race(InFlight.ALL.get(activity), Ops.KINDS.get(operation));
+                long count = races.taken(activity, operation);
+                // This is null if the race can occur.
+                String whyImpossible = ImpossibleRaces.why(race);
+                if (count > 0) {
+                    row.add(Plots.Cell.hit(race + ": " + Plots.grouped(count) + " times"));
+                } else if (whyImpossible == null) {
+                    row.add(Plots.Cell.missed(race + ": not reached"));
+                    missed.add(List.of(
+                            activityNames.get(activity),
+                            Ops.KINDS.get(operation).name()));
+                } else {
+                    row.add(Plots.Cell.impossible(race + ": impossible: " + whyImpossible));
+                }
+            }
+            cells.add(row);
+        }
+        return new Section(
+                "Race coverage",
+                "A row for each activity in progress, a column for each operation in the order of the table above. Filled: "
+                        + "taken; !: not reached; -: known to be impossible.",
+                Plots.grid("Race coverage", activityNames, Ops.KINDS.size(), cells),
+                List.of("in flight", "operation not taken, though possible"),
+                missed);
+    }
+
+    /**
+     * The section on the replayed counterexamples. If the user has chosen a design, it lists the counterexamples that
+     * the design fails. Otherwise it says which seeded bugs were reproduced.
+     */
+    private static Section replaySection(CheckReport report) {
+        boolean checksChosenDesign = report.replayed().onTarget();
+        if (checksChosenDesign) {
+            List<List<String>> failures = report.replayed().findings().stream()
+                    .map(line -> List.of(line))
+                    .toList();
+            return new Section(
+                    "Replayed counterexamples",
+                    report.replayed().countsAndReasons() + ".",
+                    RunPages.NO_CHART,
+                    List.of("failure"),
+                    failures);
+        }
+        List<List<String>> rows = new ArrayList<>();
+        report.replayed().bugs().forEach((bug, caught) -> rows.add(List.of(bug, caught ? "caught" : "not caught")));
+        int filesAsExpected = report.replayed().held();
+        String note = filesAsExpected + " of " + report.replayed().files()
+                + " committed counterexamples gave the expected result.";
+        return new Section(
+                "Seeded bugs caught by committed counterexamples", note, RunPages.NO_CHART, List.of("bug", "by its file"), rows);
+    }
+
+    private static Section presetsSection(CheckReport report) {
+        List<List<String>> rows = report.presets().stream()
+                .map(row -> List.of(
+                        row.preset(),
+                        Plots.grouped(row.steps()),
+                        Plots.grouped(row.runs()),
+                        Plots.grouped(row.perSecond())))
+                .toList();
+        return new Section(
+                "Presets", RunPages.NO_NOTE, RunPages.NO_CHART, List.of("preset", ">steps", ">runs", ">steps per second"), rows);
+    }
+}

@@ -1,0 +1,115 @@
+package dev.pagetwin.checker.model.report.html;
+
+import dev.pagetwin.checker.common.report.RunPage;
+import dev.pagetwin.checker.common.report.RunPage.Found;
+import dev.pagetwin.checker.common.report.RunPage.Section;
+import dev.pagetwin.checker.model.explore.ExplorationResult;
+import dev.pagetwin.checker.model.report.ExploreReport;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Builds the HTML report of {@code explore}, the command that visits every reachable state of some <em>presets</em>
+ * (machine sizes with sets of allowed operations). Each {@link ExplorationResult} is the search of one preset.
+ *
+ * <p>The report is a list of {@link Section}s, each with a title, a note, a chart, and the headings and rows of a
+ * table. A heading that begins with {@code >} aligns its column to the right.
+ */
+public final class ExplorePage {
+    private ExplorePage() {}
+
+    /** Builds the report, with links to the pages of the counterexamples. Sections that depend on timing come last. */
+    public static RunPage of(ExploreReport report, List<Found> cexLinks, Throughput throughput) {
+        List<Section> sections = new ArrayList<>();
+        sections.add(statesSection(report));
+        sections.add(depthsSection(report));
+        sections.add(RunPages.propertiesSection(report.coverage().preconditions()));
+        sections.add(operationsByPresetSection(report));
+        RunPages.addThroughputSection(sections, throughput, "new states per second");
+        List<String> notes = new ArrayList<>(List.of(report.subject()));
+        notes.addAll(report.allNotes());
+        return new RunPage("explore", report.verdictLine(), notes, cexLinks, sections, report.json());
+    }
+
+    /** The size of each preset's search. A state is <em>stuck</em> if no operation changes anything in it. */
+    private static Section statesSection(ExploreReport report) {
+        Map<String, Long> states = new LinkedHashMap<>();
+        List<List<String>> rows = new ArrayList<>();
+        for (ExplorationResult row : report.rows()) {
+            String name = row.question().preset().name();
+            long distinctStates = row.outcome().distinct();
+            states.put(name, distinctStates);
+            rows.add(List.of(
+                    name,
+                    Plots.grouped(distinctStates),
+                    Plots.grouped(row.outcome().transitions()),
+                    String.valueOf(row.depth()),
+                    String.valueOf(row.stuck()),
+                    report.outcome(row)));
+        }
+        return new Section(
+                "States",
+                "Log scale.",
+                Plots.bars("States of each preset", states),
+                List.of("preset", ">states", ">transitions", ">depth", ">stuck", "result"),
+                rows);
+    }
+
+    private static Section depthsSection(ExploreReport report) {
+        Map<String, List<Point>> curves = new LinkedHashMap<>();
+        for (ExplorationResult row : report.rows()) {
+            List<Point> points = new ArrayList<>();
+            List<Long> newStatesByDepth = row.outcome().levels();
+            for (int depth = 0; depth < newStatesByDepth.size(); depth++) {
+                points.add(new Point(depth, newStatesByDepth.get(depth)));
+            }
+            curves.put(row.question().preset().name(), points);
+        }
+        return new Section(
+                "New states at each depth",
+                RunPages.NO_NOTE,
+                Plots.curves("New states at each depth", "depth", "new states", curves),
+                RunPages.NO_HEADINGS,
+                RunPages.NO_ROWS);
+    }
+
+    private static Section operationsByPresetSection(ExploreReport report) {
+        // Each preset's taken() maps an operation to how often it ran. Add these counts up over all presets.
+        Map<String, Long> totals = new TreeMap<>();
+        report.rows().forEach(row -> row.taken().forEach((name, count) -> totals.merge(name, count, Long::sum)));
+        List<String> presets = report.rows().stream()
+                .map(row -> row.question().preset().name())
+                .toList();
+        List<List<Plots.Cell>> cells = new ArrayList<>();
+        for (ExplorationResult row : report.rows()) {
+            List<Plots.Cell> line = new ArrayList<>();
+            for (String op : totals.keySet()) {
+                line.add(operationCell(
+                        row.question().preset().name(), op, row.taken().get(op)));
+            }
+            cells.add(line);
+        }
+        return new Section(
+                "Operations in each preset",
+                "A column for each operation in the order of the table. Filled: taken; !: enabled but never taken; "
+                        + "-: disabled.",
+                Plots.grid("Operations taken in each preset", presets, totals.size(), cells),
+                List.of("operation", ">taken"),
+                RunPages.tableRows(totals));
+    }
+
+    /** How often an operation has run in a preset; {@code count} is null if the preset disables it. */
+    private static Plots.Cell operationCell(String preset, String op, @Nullable Long count) {
+        String label = op + " in " + preset + ": ";
+        if (count == null) {
+            return Plots.Cell.impossible(label + "disabled");
+        }
+        return count == 0
+                ? Plots.Cell.missed(label + "never taken")
+                : Plots.Cell.hit(label + Plots.grouped(count) + " times");
+    }
+}

@@ -1,0 +1,82 @@
+package dev.pagetwin.checker.model.report.html;
+
+import dev.pagetwin.checker.common.report.RunPage;
+import dev.pagetwin.checker.common.report.RunPage.Found;
+import dev.pagetwin.checker.common.report.RunPage.Section;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.explain.SeededBugSearch;
+import dev.pagetwin.checker.model.report.HuntReport;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * Builds the HTML report of {@code hunt}, the command that searches for each seeded (deliberately planted) bug and
+ * shrinks the failing run.
+ *
+ * <p>The report is a list of {@link Section}s, each with a title, a note, a chart, and the headings and rows of a
+ * table. A heading that begins with {@code >} aligns its column to the right.
+ */
+public final class HuntPage {
+    private static final double NANOS_PER_SECOND = 1e9;
+
+    private HuntPage() {}
+
+    /** Builds the report, with links to the pages of the counterexamples. Sections that depend on timing come last. */
+    public static RunPage of(HuntReport report, List<Found> cexLinks, Throughput throughput) {
+        List<Section> sections = new ArrayList<>();
+        sections.add(lengthsSection(report));
+        sections.add(stepsToDetectSection(report));
+        RunPages.addThroughputSection(sections, throughput, "steps per second");
+        return new RunPage(
+                "hunt", report.verdictLine(), List.of("seed " + report.seed()), cexLinks, sections, report.json());
+    }
+
+    /** For each seeded bug, the length of its failing run before and after shrinking. */
+    private static Section lengthsSection(HuntReport report) {
+        Map<String, Plots.BeforeAndAfter> pairs = new LinkedHashMap<>();
+        List<List<String>> rows = new ArrayList<>();
+        for (HuntReport.Row row : report.rows()) {
+            SeededBugSearch.Detected search = row.caught();
+            SeededBug bug = search.bug();
+            // The counterexample is null if the search has not found the bug.
+            Counterexample cex = search.counterexample();
+            String foundBy = cex == null ? "not found" : "random search, seed " + report.seed();
+            long length = cex == null ? 0 : cex.steps().size();
+            long lengthBeforeShrinking = search.found().size();
+            if (cex != null) {
+                pairs.put(bug.id(), new Plots.BeforeAndAfter(lengthBeforeShrinking, length));
+            }
+            rows.add(List.of(
+                    bug.id(),
+                    foundBy,
+                    Plots.grouped(search.steps()),
+                    String.format(Locale.ROOT, "%.1f", row.nanos() / NANOS_PER_SECOND),
+                    cex == null ? "-" : String.valueOf(lengthBeforeShrinking),
+                    cex == null ? "-" : String.valueOf(length),
+                    String.valueOf(bug.shortest()),
+                    bug.property()));
+        }
+        return new Section(
+                "Seeded bugs, before and after shrinking",
+                "Outline: original length. Bar: length after shrinking. Log scale.",
+                Plots.pairs("Run lengths before and after shrinking", pairs),
+                List.of("bug", "found by", ">steps run", ">seconds", ">found", ">length", ">shortest", "must break"),
+                rows);
+    }
+
+    private static Section stepsToDetectSection(HuntReport report) {
+        Map<String, Long> steps = new LinkedHashMap<>();
+        report.rows()
+                .forEach(row -> steps.put(row.caught().bug().id(), row.caught().steps()));
+        return new Section(
+                "Steps until found",
+                "Random steps taken (log scale).",
+                Plots.bars("Random steps taken until each bug was found", steps),
+                RunPages.NO_HEADINGS,
+                RunPages.NO_ROWS);
+    }
+}
