@@ -4,8 +4,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The text with which each {@link MemoryManager} describes what is mapped at an address, such as
- * {@code ro dirty refs=2 maps=2 data=3 tags=none}. {@link FullSizeBenchmark} compares these texts to check that the memory
- * managers end in the same state.
+ * {@code ro dirty refs=2 maps=2 data=3 tags=none}. {@link FullSizeBenchmark} compares these texts to check that the
+ * memory managers end in the same state.
  *
  * <p>The parameter {@code tags} has the memory tag of each 16-byte granule of a page, or is null if the page has none.
  */

@@ -35,8 +35,8 @@ import dev.pagetwin.spec.state.Va;
 
 /**
  * Runs the benchmark's calls on the specification, where each call is a series of small steps. The specification is too
- * slow to be worth timing. {@link FullSizeBenchmark} runs it on a small process, to check that the timed implementations give the
- * right result.
+ * slow to be worth timing. {@link FullSizeBenchmark} runs it on a small process, to check that the timed
+ * implementations give the right result.
  *
  * <p>{@code mm} is a process, {@code va} a virtual page, and {@code len} a number of pages. {@code firstPfn} and
  * {@code firstSlot} are the first of the consecutive free page frames or swap slots that a call is to use.

@@ -18,8 +18,8 @@ import org.jacoco.core.analysis.ISourceFileCoverage;
  * The text report of a mutation analysis: the lines that no test covers, the mutants that no test detected (the
  * survivors), and a table with the coverage and the mutation score of each package.
  *
- * @param crashCountsAsKill whether a mutant that throws or exceeds its work limit (a runaway) counts as detected (killed); if
- *     not, the score ignores it
+ * @param crashCountsAsKill whether a mutant that throws or exceeds its work limit (a runaway) counts as detected
+ *     (killed); if not, the score ignores it
  */
 record MutationReport(List<MutantResult> results, IBundleCoverage coverage, boolean crashCountsAsKill) {
     private static final String ROW = "%-22s %6s %7s %10s %8s %7s %8s %8s %14s %9s %8s%n";

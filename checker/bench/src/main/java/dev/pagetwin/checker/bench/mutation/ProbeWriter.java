@@ -76,8 +76,8 @@ final class ProbeWriter {
     }
 
     /**
-     * Builds the probe of a mutant. {@link #operandComparison} gives code that ends in a call, and this method pushes the
-     * mutant's number as the last argument of that call.
+     * Builds the probe of a mutant. {@link #operandComparison} gives code that ends in a call, and this method pushes
+     * the mutant's number as the last argument of that call.
      */
     private static InsnList mutantProbe(Mutant mutant, int opcode) {
         InsnList code = operandComparison(mutant.details().getMutator(), opcode);

@@ -55,7 +55,7 @@ class MutationAnalysisTest {
                 analysis.recordTests(() -> List.of(new MutationTarget.Group("group", List.of(test))), line -> {});
         List<MutantResult> results = new ArrayList<>();
         analysis.testMutants(mutants.all(), 1, results::add);
-        return new MutationReport(results, coverage, /* crashesKill= */ false);
+        return new MutationReport(results, coverage, /* crashCountsAsKill= */ false);
     }
 
     @Test

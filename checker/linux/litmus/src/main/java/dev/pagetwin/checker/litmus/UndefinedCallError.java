@@ -75,7 +75,6 @@ final class UndefinedCallError {
     }
 
     private static boolean isFullyDefined(Program program) {
-        // defined() drops the calls that are undefined.
         return program.equals(program.withoutUndefinedCalls());
     }
 }

@@ -20,9 +20,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * A call that is being executed on the model, one operation at a time. It holds what is left of the call's
  * {@link Plan}, which lists the operations that Linux takes for the call. A <em>move</em> either takes the next
- * operation (a <em>step</em>), or has no operation and ends the call. The caller asks for the possible {@link #possibleMoves},
- * and makes one of them with {@link #makeMove}, until the call returns. Litmus tests, step files and the live web page all
- * use this class.
+ * operation (a <em>step</em>), or has no operation and ends the call. The caller asks for the possible
+ * {@link #possibleMoves}, and makes one of them with {@link #makeMove}, until the call returns. Litmus tests, step
+ * files and the live web page all use this class.
  */
 public final class CallInProgress {
     private final KernelChoices kernelChoices;

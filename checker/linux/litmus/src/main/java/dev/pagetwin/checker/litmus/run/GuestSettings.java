@@ -32,8 +32,8 @@ import java.util.stream.IntStream;
  * enabled folio sizes, the swap device, and madvise flags such as {@code MADV_HUGEPAGE}. "Guest" is the VM in which the
  * same test runs on a real kernel.
  *
- * <p>The run goes on as long as these settings make no difference. When one of them would matter, {@link #requireSettingsIrrelevant} ends
- * the case with SKIP.
+ * <p>The run goes on as long as these settings make no difference. When one of them would matter,
+ * {@link #requireSettingsIrrelevant} ends the case with SKIP.
  */
 final class GuestSettings {
     /** The number of slots in the guest's swap file. */

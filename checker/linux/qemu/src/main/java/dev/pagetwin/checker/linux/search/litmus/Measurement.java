@@ -120,7 +120,7 @@ final class Measurement {
         for (int i = 0; i < Memory.PROCESSES; i++) {
             Call observe = Call.of(CallType.OBSERVE).with(Arg.VIEW, view).with(Arg.MM, (caller + i) % Memory.PROCESSES);
             Program reading = program.firstCalls(call).followedBy(List.of(observe));
-            // defined() drops the calls that the specification does not define, such as calls by a dead process.
+            // Drop the calls that the specification does not define, such as calls by a dead process.
             if (reading.equals(reading.withoutUndefinedCalls())) {
                 return observe;
             }

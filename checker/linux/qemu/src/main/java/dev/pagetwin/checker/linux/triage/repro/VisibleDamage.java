@@ -68,8 +68,8 @@ final class VisibleDamage {
     }
 
     /**
-     * One call of this type on all pages for each possible process. {@link Program#withoutUndefinedCalls} later drops the calls of
-     * processes that do not exist.
+     * One call of this type on all pages for each possible process. {@link Program#withoutUndefinedCalls} later drops
+     * the calls of processes that do not exist.
      */
     private static List<Call> oneCallPerProcess(Program program, CallType type) {
         Call call = Call.of(type).with(Arg.LEN, program.setup().get(Arg.PAGES)).with(Arg.DATA, 1);
