@@ -35,6 +35,7 @@ final class ActionTable {
     private final boolean[] finishes;
 
     ActionTable(Preset preset) {
+        // The preset's alphabet has one list of operations for each kind.
         List<Op> allOps = new ArrayList<>();
         List<Integer> kindOfOp = new ArrayList<>();
         List<List<Op>> alphabet = preset.alphabet();

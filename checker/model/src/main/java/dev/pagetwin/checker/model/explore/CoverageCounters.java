@@ -1,17 +1,12 @@
 package dev.pagetwin.checker.model.explore;
 
 import dev.pagetwin.checker.model.explore.engine.Sink;
-import dev.pagetwin.checker.model.twin.Oracle;
-import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.invariant.Liveness;
-import dev.pagetwin.spec.invariant.TakenStep;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
-import dev.pagetwin.spec.preset.Meeting;
-import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Widening;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -19,12 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The coverage counters of an exhaustive search, which show what a passing search has really tested. The engine keeps
- * them in one flat array. This class defines the index and name of each, and updates them for a state. The array has
- * these groups, in this order:
+ * them in one flat array. This class defines the index and name of each, and {@link InvariantCoverage} updates most
+ * of them. The array has these groups, in this order:
  *
  * <ol>
  *   <li>for each invariant, how often its precondition held;
@@ -47,7 +41,7 @@ final class CoverageCounters {
 
     static final int REVIEWS = FIRST_MONITOR + Monitors.ALL.size();
     private static final int FIRST_LIVENESS = REVIEWS + Monitors.FOR_REVIEW.size();
-    private static final int FIRST_RACE = FIRST_LIVENESS + Liveness.values().length;
+    static final int FIRST_RACE = FIRST_LIVENESS + Liveness.values().length;
     static final int REJECTIONS = FIRST_RACE + RaceCounters.NAMES.size();
     private static final int FIRST_OTHER = REJECTIONS + Ops.KINDS.size() * REASONS;
 
@@ -87,24 +81,7 @@ final class CoverageCounters {
     /** The first of the counters for {@link Question#sometimes}, which follow {@link #NAMES}. */
     static final int SOMETIMES = FIRST_OTHER + 8;
 
-    // An oracle evaluates the invariants, and counts how often their preconditions hold.
-    private final Oracle stateOracle = new Oracle();
-    private final Oracle stepOracle = new Oracle();
-
-    /** The oracle's count of each invariant's precondition, before it judged the last state. */
-    private final long[] preconditionsBefore = new long[Invariants.ALL.size()];
-
-    private final RaceCounters races = new RaceCounters(FIRST_RACE);
-
-    /** Tells whether the features of the preset act on one page at once. */
-    private final Meeting meeting;
-
-    private final @Nullable Widening widening;
-
-    CoverageCounters(Preset preset) {
-        this.meeting = new Meeting(preset.features());
-        this.widening = preset.widening();
-    }
+    private CoverageCounters() {}
 
     private static List<String> names() {
         List<String> names = new ArrayList<>();
@@ -173,44 +150,11 @@ final class CoverageCounters {
         return FIRST_MONITOR + monitor;
     }
 
-    /**
-     * The invariants that a state violates, assuming correct reference counts. Saves the oracle's counts first, so that
-     * {@link #count} can tell which preconditions held in this state.
-     */
-    List<String> judge(Machine m) {
-        for (int i = 0; i < preconditionsBefore.length; i++) {
-            preconditionsBefore[i] = stateOracle.preconditions(i);
-        }
-        return stateOracle.judge(m);
-    }
-
-    /** The invariants that a step violates. Counts those whose preconditions held. */
-    List<String> judgeStep(TakenStep step, Sink sink) {
-        return stepOracle.judge(step, sink::count);
-    }
-
-    /** Updates the counters for the state that was last passed to {@link #judge}. */
-    void count(Machine m, Sink sink) {
-        countIf(meeting.happensIn(m), TOGETHER, sink);
-        countIf(widening != null && widening.isReachedIn(m), WIDE, sink);
-        for (int i = 0; i < preconditionsBefore.length; i++) {
-            boolean preconditionHeld = stateOracle.preconditions(i) > preconditionsBefore[i];
-            countIf(preconditionHeld, /* counter= */ i, sink);
-        }
-        races.count(m, sink);
-    }
-
     /** Counts each monitor whose bit is set in the mask. */
     static void countMonitors(int monitorMask, Sink sink) {
         // Visit each set bit, lowest first.
         for (int remaining = monitorMask; remaining != 0; remaining &= remaining - 1) {
             sink.count(monitor(Integer.numberOfTrailingZeros(remaining)));
-        }
-    }
-
-    private static void countIf(boolean met, int counter, Sink sink) {
-        if (met) {
-            sink.count(counter);
         }
     }
 }

@@ -5,13 +5,11 @@ import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.explore.encoding.FolioPermutations;
 import dev.pagetwin.checker.model.explore.encoding.IdKinds;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -23,12 +21,8 @@ import dev.pagetwin.spec.state.SlotId;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -51,7 +45,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class DeclaredSymmetry {
     private static final int RUNS = 8;
-    private static final int STEPS_PER_RUN = 40;
 
     /** How a message names each of the {@link IdKinds}. */
     private static final List<String> KIND_NAMES = List.of("processes", "frames", "slots");
@@ -62,17 +55,13 @@ final class DeclaredSymmetry {
     private final Bounds bounds;
     private final Design design;
 
-    /** All steps that the search may take. The number of a step in this table is called an action. */
-    private final ActionTable actionTable;
-
     /** The seed is fixed, so that the test gives the same result each time. */
     private final Random random = new Random(1);
 
-    private DeclaredSymmetry(Question question, Design design, ActionTable actionTable) {
+    private DeclaredSymmetry(Question question, Design design) {
         this.question = question;
         this.bounds = question.preset().bounds();
         this.design = design;
-        this.actionTable = actionTable;
     }
 
     /**
@@ -81,11 +70,12 @@ final class DeclaredSymmetry {
      * @throws BadInput if a step of a renumbered run gives another result
      */
     static BitSet storedIds(Question question, Design design, ActionTable actionTable) {
-        DeclaredSymmetry test = new DeclaredSymmetry(question, design, actionTable);
+        DeclaredSymmetry test = new DeclaredSymmetry(question, design);
+        SymmetryTestSteps steps = new SymmetryTestSteps(test.bounds, actionTable, test.random);
         BitSet stored = new BitSet();
         for (int run = 0; run < RUNS; run++) {
-            List<Op> ops = test.randomSteps();
-            Trace original = test.trace(/* prefix= */ List.of(), ops);
+            List<Op> ops = steps.drawSequence();
+            List<RecordedStep> original = test.runAndRecord(/* prefix= */ List.of(), ops);
             for (int kind = IdKinds.MM; kind <= IdKinds.SLOT; kind++) {
                 if (test.storesIds(kind, ops, original)) {
                     stored.set(kind);
@@ -95,86 +85,27 @@ final class DeclaredSymmetry {
         return stored;
     }
 
-    /** The result and the design's saved state after each step of a run, up to its first failure. */
-    private record Trace(List<String> results, List<long[]> states) {}
+    /** The result of one step of a run, and the design's saved state after it. */
+    private record RecordedStep(String result, long[] designState) {}
 
-    /**
-     * Draws a sequence of operations that the specification allows. Even a short run should get pages through swap. So
-     * each draw prefers a kind of operation that was seldom taken, and never picks a step that changes nothing.
-     */
-    private List<Op> randomSteps() {
-        List<Op> ops = new ArrayList<>();
-        Machine m = Machine.boot(bounds);
-        for (int step = 0; step < STEPS_PER_RUN; step++) {
-            Op op = drawStep(allowedByKind(m), m, ops);
-            if (op == null) {
-                break;
-            }
-            ops.add(op);
-            m = op.step(m).machine();
-        }
-        return ops;
-    }
-
-    /**
-     * The operations that the specification allows in this state, in one list for each kind of operation. Operations
-     * that only observe the state are left out.
-     */
-    private List<List<Op>> allowedByKind(Machine m) {
-        Map<Integer, List<Op>> byKind = new TreeMap<>();
-        for (int action = 0; action < actionTable.size(); action++) {
-            Op op = actionTable.op(action);
-            // guard() returns the reason to reject the operation, or null if the operation is allowed.
-            if (!actionTable.onlyObserves(action) && op.guard(m) == null) {
-                byKind.computeIfAbsent(actionTable.kind(action), kind -> new ArrayList<>())
-                        .add(op);
-            }
-        }
-        return new ArrayList<>(byKind.values());
-    }
-
-    /**
-     * Draws a step that changes the state, preferring the kinds that the run has taken least often; null if there is
-     * none.
-     *
-     * @param opsByKind the allowed operations, one list for each kind of operation
-     * @param earlier the steps of the run so far
-     */
-    private @Nullable Op drawStep(List<List<Op>> opsByKind, Machine m, List<Op> earlier) {
-        // The sort is stable, so kinds that were taken equally often stay in their shuffled order.
-        Collections.shuffle(opsByKind, random);
-        opsByKind.sort(Comparator.comparingLong(opsOfKind -> countOfSameKind(opsOfKind.get(0), earlier)));
-        for (List<Op> opsOfKind : opsByKind) {
-            Collections.shuffle(opsOfKind, random);
-            for (Op op : opsOfKind) {
-                boolean changesState = !op.step(m).machine().equals(m);
-                if (changesState) {
-                    return op;
-                }
-            }
-        }
-        return null;
-    }
-
-    private static long countOfSameKind(Op op, List<Op> ops) {
-        return ops.stream().filter(op.getClass()::isInstance).count();
-    }
-
-    /** Boots the design, takes the prefix without recording it, and records the other operations. */
-    private Trace trace(List<Op> prefix, List<Op> ops) {
+    /** Boots the design, takes the prefix without recording it, and records the other steps up to a failure. */
+    private List<RecordedStep> runAndRecord(List<Op> prefix, List<Op> ops) {
         Kernel kernel = design.boot(bounds);
         // A Twin takes each step on both the specification and the design, and compares them.
         Twin twin = new Twin(bounds, kernel, question.compare(), Observer.NONE);
         LiveRun run = new LiveRun(twin).withShortcuts();
         prefix.forEach(run::take);
-        Trace trace = new Trace(new ArrayList<>(), new ArrayList<>());
+        List<RecordedStep> recorded = new ArrayList<>();
         for (int step = 0; step < ops.size() && !run.hasFailed(); step++) {
             run.take(ops.get(step));
-            Divergence failure = run.divergence();
-            trace.results().add(failure == null ? run.twin().result().text() : "a failure");
-            trace.states().add(failure == null ? kernel.designState().save() : new long[0]);
+            if (run.divergence() == null) {
+                String result = run.twin().result().text();
+                recorded.add(new RecordedStep(result, kernel.designState().save()));
+            } else {
+                recorded.add(new RecordedStep("a failure", new long[0]));
+            }
         }
-        return trace;
+        return recorded;
     }
 
     /**
@@ -182,24 +113,21 @@ final class DeclaredSymmetry {
      *
      * @throws BadInput if a step of the renumbered run gives another result
      */
-    private boolean storesIds(int kind, List<Op> ops, Trace original) {
+    private boolean storesIds(int kind, List<Op> ops, List<RecordedStep> original) {
         int[] newIds = randomRenaming(kind);
         boolean isIdentity = IntStream.range(0, newIds.length).allMatch(id -> newIds[id] == id);
         if (isIdentity) {
             // There is only one valid numbering, so there is nothing to test.
             return false;
         }
-        // The machine boots with process 0. To renumber it, process 0 forks a child with the new number and then exits.
-        MmId first = MmId.of(0);
-        List<Op> prefix =
-                kind == IdKinds.MM ? List.of(new Fork(first, MmId.of(newIds[0])), new Exit(first)) : List.of();
+        List<Op> prefix = kind == IdKinds.MM ? stepsToRenumberBootProcess(newIds[0]) : List.of();
         List<Op> renamedOps = ops.stream().map(op -> renamed(op, kind, newIds)).toList();
-        Trace renamed = trace(prefix, renamedOps);
+        List<RecordedStep> renamed = runAndRecord(prefix, renamedOps);
         boolean statesDiffer = false;
-        int commonSteps = Math.min(original.results().size(), renamed.results().size());
+        int commonSteps = Math.min(original.size(), renamed.size());
         for (int step = 0; step < commonSteps; step++) {
-            String result = original.results().get(step);
-            String renamedResult = renamed.results().get(step);
+            String result = original.get(step).result();
+            String renamedResult = renamed.get(step).result();
             if (!result.equals(renamedResult)) {
                 throw new BadInput("design " + design.name() + ": found " + renamedResult + " from "
                         + OpText.of(renamedOps.get(step))
@@ -207,10 +135,18 @@ final class DeclaredSymmetry {
                         + result
                         + " as @Symmetric declares; remove that, or use --symmetry off");
             }
-            statesDiffer |=
-                    !Arrays.equals(original.states().get(step), renamed.states().get(step));
+            long[] designState = original.get(step).designState();
+            if (!Arrays.equals(designState, renamed.get(step).designState())) {
+                statesDiffer = true;
+            }
         }
         return statesDiffer;
+    }
+
+    /** The machine boots with process 0. To renumber it, process 0 forks a child with the new number and then exits. */
+    private static List<Op> stepsToRenumberBootProcess(int newId) {
+        MmId bootProcess = MmId.of(0);
+        return List.of(new Fork(bootProcess, MmId.of(newId)), new Exit(bootProcess));
     }
 
     /** A random new number for each id of a kind, as an array from old ids to new ids. */

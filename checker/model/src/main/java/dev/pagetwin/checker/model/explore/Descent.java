@@ -22,8 +22,13 @@ import dev.pagetwin.spec.op.catalog.Teardown;
  */
 final class Descent {
     private final ActionTable actionTable;
+
+    /** The measure of the state that is being expanded. */
     private long remaining;
+
+    /** Whether that state has no work in progress. */
     private boolean idle;
+
     private boolean found;
 
     Descent(ActionTable actionTable) {
@@ -40,7 +45,11 @@ final class Descent {
 
     /** Notes a transition whose successor the search will visit. */
     void see(Machine before, int action, Machine after) {
-        if (!found && (idle ? actionTable.tearsDown(action) : actionTable.finishes(action))) {
+        if (found) {
+            return;
+        }
+        boolean mayLowerMeasure = idle ? actionTable.tearsDown(action) : actionTable.finishes(action);
+        if (mayLowerMeasure) {
             found = Remaining.total(after) < remaining && Finishing.counts(actionTable.op(action), before);
         }
     }

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -108,11 +107,13 @@ public record ExplorationResult(
 
     /** The names of the monitors (rules for hardware events) that were broken, but only ask for a human's review. */
     public List<String> forReview() {
-        // These monitors have consecutive counters, the first of which has the number REVIEWS.
-        return IntStream.range(0, Monitors.FOR_REVIEW.size())
-                .filter(i -> counter(CoverageCounters.REVIEWS + i) > 0)
-                .mapToObj(i -> Monitors.FOR_REVIEW.get(i).name())
-                .toList();
+        List<String> names = new ArrayList<>();
+        for (int i = 0; i < Monitors.FOR_REVIEW.size(); i++) {
+            if (counter(CoverageCounters.REVIEWS + i) > 0) {
+                names.add(Monitors.FOR_REVIEW.get(i).name());
+            }
+        }
+        return List.copyOf(names);
     }
 
     /** The number of states in which all features of a preset such as {@code swap+fork} act on the same page. */
@@ -139,7 +140,6 @@ public record ExplorationResult(
     /** The conditions that the design declares with {@code @Sometimes}, and that hold in no state. */
     public List<String> conditionsNeverMet() {
         List<String> names = question.sometimes();
-        // The conditions have consecutive counters, the first of which has the number SOMETIMES.
         return names.stream()
                 .filter(name -> counter(CoverageCounters.SOMETIMES + names.indexOf(name)) == 0)
                 .toList();
@@ -152,7 +152,7 @@ public record ExplorationResult(
     /** Coverage counts by name: property preconditions, races, and the rejections that were given. */
     public Map<String, Long> coverageCounts() {
         Map<String, Long> counts = new TreeMap<>();
-        // The counters are numbered in this order: preconditions and races, then rejections, then STUCK and the rest.
+        // The counters are numbered in this order: preconditions and races, then rejections, then all others.
         int endOfRejections = CoverageCounters.STUCK;
         for (int i = 0; i < endOfRejections; i++) {
             // Most pairs of an operation and a reason cannot occur, so rejections with a count of 0 are left out.

@@ -24,7 +24,7 @@ abstract class MachineExpander implements Expander {
     final LoadedState loaded;
     final SuccessorEncoder encoder;
     final CheckedStateCache checkedStates;
-    final CoverageCounters coverage;
+    final InvariantCoverage coverage;
 
     /** Saves most calls of {@link #checkProgress}, by finding a step that leaves less work to do. */
     final Descent progressProof;
@@ -32,7 +32,7 @@ abstract class MachineExpander implements Expander {
     MachineExpander(Question question, ActionTable actionTable, CheckedStateCache checkedStates) {
         this.question = question;
         this.actionTable = actionTable;
-        this.coverage = new CoverageCounters(question.preset());
+        this.coverage = new InvariantCoverage(question.preset());
         this.checkedStates = checkedStates;
         this.progressProof = new Descent(actionTable);
         this.loaded = new LoadedState(question, actionTable);

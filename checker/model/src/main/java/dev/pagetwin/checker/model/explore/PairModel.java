@@ -48,10 +48,11 @@ public final class PairModel implements Model {
         this.actionTable = new ActionTable(question.preset());
         this.actions = actionTable.names();
         Design design = question.design();
-        // storedIds() also tests the design's declaration, and throws if it is false.
-        this.storedIds = question.symmetry() && design != null && design.declaresSymmetry()
-                ? DeclaredSymmetry.storedIds(question, design, actionTable)
-                : null;
+        if (question.symmetry() && design != null && design.declaresSymmetry()) {
+            this.storedIds = DeclaredSymmetry.storedIds(question, design, actionTable);
+        } else {
+            this.storedIds = null;
+        }
         this.counters = Stream.concat(CoverageCounters.NAMES.stream(), question.sometimes().stream())
                 .toList();
     }
@@ -96,10 +97,12 @@ public final class PairModel implements Model {
     }
 
     private MachineExpander newExpander() {
-        return question.design() == null
-                ? new SpecExpander(question, actionTable, checkedStates.forAnotherWorker())
-                : new PairExpander(
-                        question, actionTable, question.design(), storedIds, checkedStates.forAnotherWorker());
+        Design design = question.design();
+        CheckedStateCache cache = checkedStates.forAnotherWorker();
+        if (design == null) {
+            return new SpecExpander(question, actionTable, cache);
+        }
+        return new PairExpander(question, actionTable, design, storedIds, cache);
     }
 
     /** The operation that an action stands for. */

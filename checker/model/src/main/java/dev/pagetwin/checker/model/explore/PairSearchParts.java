@@ -18,5 +18,5 @@ record PairSearchParts(
         LoadedKernel kernel,
         Implementation impl,
         QuickChecks quick,
-        CoverageCounters coverage,
+        InvariantCoverage coverage,
         Descent progressProof) {}

@@ -33,7 +33,7 @@ final class PairStepJudge {
     private final ActionTable actionTable;
     private final LoadedState loaded;
     private final LoadedKernel kernel;
-    private final CoverageCounters coverage;
+    private final InvariantCoverage coverage;
     private final Descent progressProof;
     private final PairEmitter emitter;
     private final QuickChecks quick;

@@ -43,9 +43,11 @@ final class StepFinder implements Sink {
 
     @Override
     public void next(int action, long hi, long lo, long[] words, int from, int length) {
-        if (found == null
-                && action == wanted.action()
-                && Arrays.equals(words, from, from + length, wanted.state(), 0, wanted.state().length)) {
+        if (found != null || action != wanted.action()) {
+            return;
+        }
+        long[] wantedState = wanted.state();
+        if (Arrays.equals(words, from, from + length, wantedState, 0, wantedState.length)) {
             found = expander.loaded.currentOp(action);
         }
     }
@@ -53,7 +55,7 @@ final class StepFinder implements Sink {
     @Override
     public void broken(int action, String property) {
         // A trace records a violating transition with an empty state.
-        next(action, 0, 0, new long[0], 0, 0);
+        next(action, /* hi= */ 0, /* lo= */ 0, new long[0], /* from= */ 0, /* length= */ 0);
     }
 
     @Override

@@ -32,7 +32,10 @@ public final class SwapTieModel extends TieModel {
 
     /** @throws IllegalArgumentException unless the {@link SwapTable} covers the preset */
     public SwapTieModel(Preset preset) {
-        super(Question.all(preset, null, /* symmetry= */ true), TaggedSwap.class, SwapTable.covers(preset));
+        super(
+                Question.all(preset, /* design= */ null, /* symmetry= */ true),
+                TaggedSwap.class,
+                SwapTable.covers(preset));
         List<Op> ops =
                 IntStream.range(0, actionTable.size()).mapToObj(actionTable::op).toList();
         this.explainers = SwapExplainer.of(ops, preset.bounds());

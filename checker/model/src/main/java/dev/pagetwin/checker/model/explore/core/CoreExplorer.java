@@ -69,7 +69,7 @@ public final class CoreExplorer {
                 }
             }
         }
-        return new Outcome(seen.size(), stepsTaken, null, List.of(), queue.isEmpty());
+        return new Outcome(seen.size(), stepsTaken, /* broken= */ null, List.of(), /* exhausted= */ queue.isEmpty());
     }
 
     /** A state as one bit for each of its facts, which takes far less memory than its tables. */

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Maps a state of the full specification to a state of {@link TaggedSwap}, the small specification (core) of swap with
@@ -46,42 +47,46 @@ public final class SwapStates {
      */
     public static TaggedSwap of(Machine m) {
         TaggedSwap core = empty();
-        m.mms().forEach((id, mm) -> {
-            mm.ptes().forEach((va, pte) -> {
-                if (pte instanceof Pte.Present present) {
-                    addPresent(core, m, new Address(id, va), present.page());
-                } else if (pte instanceof Pte.Swap entry) {
-                    core.ptes().put(new Address(id, va), new SwapEntry(entry.slot()));
-                }
-            });
-            // A fault is about to set this PTE, and nothing can observe it until then. The core counts it as set.
-            if (mm.call() instanceof Call.Installing fault) {
-                addPresent(core, m, new Address(id, fault.va()), fault.page());
-            }
-        });
+        m.mms().forEach((id, mm) -> addPtesAndMappedPages(core, m, id));
         for (Address address : core.ptes().keySet()) {
             int tagStoredByUser = m.stored(address.mm(), address.va()).tags().get(0);
             core.expected().put(address, tagStoredByUser);
         }
-        m.folios().forEach((page, folio) -> {
-            SlotId slot = folio.slot();
-            // Mapped pages were added above. Add the others too, unless only a fault in progress holds them.
-            if (slot != null || !m.mms().any(mm -> mm.holds(page) > 0)) {
-                core.pages().put(page, tagOf(m.page(page)));
-            }
-            if (slot != null) {
-                core.swapCache().put(page, slot);
-                if (isDirty(m, page, slot)) {
-                    core.dirty().add(page);
-                }
-            }
-        });
+        m.folios().forEach((page, folio) -> addPageAndSwapCacheEntry(core, m, page, folio.slot()));
         m.tagStore().saved().forEach((slot, tags) -> {
             if (!isHeldOnlyByFault(m, slot)) {
                 core.tagStore().put(slot, tags.get(0));
             }
         });
         return core;
+    }
+
+    private static void addPtesAndMappedPages(TaggedSwap core, Machine m, MmId mm) {
+        m.mm(mm).ptes().forEach((va, pte) -> {
+            if (pte instanceof Pte.Present present) {
+                addPresent(core, m, new Address(mm, va), present.page());
+            } else if (pte instanceof Pte.Swap entry) {
+                core.ptes().put(new Address(mm, va), new SwapEntry(entry.slot()));
+            }
+        });
+        // A fault is about to set this PTE, and nothing can observe it until then. The core counts it as set.
+        if (m.mm(mm).call() instanceof Call.Installing fault) {
+            addPresent(core, m, new Address(mm, fault.va()), fault.page());
+        }
+    }
+
+    /** @param slot the page's slot in the swap cache, or null */
+    private static void addPageAndSwapCacheEntry(TaggedSwap core, Machine m, Pfn page, @Nullable SlotId slot) {
+        // Mapped pages are in the core already. Add the others too, unless only a fault in progress holds them.
+        if (slot != null || !m.mms().any(mm -> mm.holds(page) > 0)) {
+            core.pages().put(page, tagOf(m.page(page)));
+        }
+        if (slot != null) {
+            core.swapCache().put(page, slot);
+            if (isDirty(m, page, slot)) {
+                core.dirty().add(page);
+            }
+        }
     }
 
     /** Whether a slot has no swap entries left, and is kept only by a fault that bypasses the swap cache. */

@@ -9,6 +9,7 @@ import java.util.stream.LongStream;
  * assumed to keep falling by the same factor with each level, and the sizes of the future levels are summed.
  */
 final class Forecast {
+    private static final long UNKNOWN = -1;
     private static final int MAX_FUTURE_LEVELS = 10_000;
     /** Estimates above this multiple of the visited states are discarded as unreliable. */
     private static final int MAX_MULTIPLE_OF_VISITED = 20;
@@ -17,26 +18,31 @@ final class Forecast {
 
     /** The estimated number of remaining states if growth keeps slowing at its current rate; -1 if unknown. */
     static long remainingStates(long[] levels) {
-        int n = levels.length;
-        if (n < 3 || levels[n - 3] == 0 || levels[n - 2] == 0) {
-            return -1;
+        int levelCount = levels.length;
+        if (levelCount < 3) {
+            return UNKNOWN;
         }
-        double growth = (double) levels[n - 1] / levels[n - 2];
-        double growthTrend = growth / ((double) levels[n - 2] / levels[n - 3]);
+        long lastSize = levels[levelCount - 1];
+        long secondLastSize = levels[levelCount - 2];
+        long thirdLastSize = levels[levelCount - 3];
+        if (thirdLastSize == 0 || secondLastSize == 0) {
+            return UNKNOWN;
+        }
+        double growth = (double) lastSize / secondLastSize;
+        double previousGrowth = (double) secondLastSize / thirdLastSize;
+        double growthTrend = growth / previousGrowth;
         if (growthTrend >= 1 && growth >= 1) {
-            return -1;
+            return UNKNOWN;
         }
         double remaining = 0;
-        double levelSize = levels[n - 1];
+        double levelSize = lastSize;
         for (int i = 0; i < MAX_FUTURE_LEVELS && levelSize >= 1; i++) {
             growth *= Math.min(growthTrend, 1);
             levelSize *= growth;
             remaining += levelSize;
         }
-        return remaining
-                        < MAX_MULTIPLE_OF_VISITED
-                                * (double) LongStream.of(levels).sum()
-                ? (long) remaining
-                : -1;
+        double visited = (double) LongStream.of(levels).sum();
+        boolean isPlausible = remaining < MAX_MULTIPLE_OF_VISITED * visited;
+        return isPlausible ? (long) remaining : UNKNOWN;
     }
 }

@@ -4,7 +4,8 @@ import java.util.Arrays;
 
 /**
  * The parent links of the states of one partition and level, from which {@link Tracer} rebuilds a trace. A link is the
- * position of the state's parent in the previous level, and the state's ordinal among that parent's successors.
+ * {@link StatePosition} of the state's parent in the previous level, and the state's <em>ordinal</em>: its index among
+ * that parent's successors.
  *
  * <p>The links are stored in the order of their states, each as two varints: the distance from the previous link's
  * parent, and the ordinal. Parents arrive in ascending order, so a link takes about two bytes.
@@ -13,13 +14,11 @@ final class Links {
     /** Room for two varints of 64 bits. */
     private static final int MAX_LINK_BYTES = 20;
 
-    /** The low bits of a position, which hold the index. The partition is above them. */
-    private static final int INDEX_BITS = 40;
-
     // Each byte of a varint holds seven bits of the value, and a bit that says whether another byte follows.
     private static final int VALUE_BITS = 7;
     private static final long VALUE_MASK = 0x7F;
     private static final int CONTINUATION_BIT = 0x80;
+
     private byte[] bytes;
     private int used;
     private long lastParent;
@@ -37,26 +36,12 @@ final class Links {
         return new Links(bytes, bytes.length);
     }
 
-    /** Packs partition and index into a state's position within its level. */
-    static long position(int partition, long index) {
-        return (long) partition << INDEX_BITS | index;
-    }
-
-    static int partition(long position) {
-        return (int) (position >>> INDEX_BITS);
-    }
-
-    static long index(long position) {
-        return position & ((1L << INDEX_BITS) - 1);
-    }
-
     void add(long parent, int ordinal) {
         if (used + MAX_LINK_BYTES > bytes.length) {
             bytes = Arrays.copyOf(bytes, (int) Math.min(Integer.MAX_VALUE - 8L, bytes.length * 2L));
         }
         putVarint(parent - lastParent);
         putVarint(ordinal);
-
         lastParent = parent;
     }
 
@@ -103,7 +88,6 @@ final class Links {
             }
             parent += readVarint();
             ordinal = (int) readVarint();
-
             return true;
         }
 

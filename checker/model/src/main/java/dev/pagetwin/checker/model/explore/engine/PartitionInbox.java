@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.explore.engine;
 
+import dev.pagetwin.checker.model.explore.engine.keys.ArrivedKeys;
+import dev.pagetwin.checker.model.explore.engine.keys.SortedRuns;
 import java.util.BitSet;
 
 /**

@@ -66,6 +66,7 @@ public final class Search {
      */
     public SearchResult run() {
         try (WorkerPool pool = new WorkerPool(threads.size())) {
+            // The initial states travel to their owners like successors.
             threads.get(0).work.initial().forEach(this::send);
             acceptLevel(pool);
             while (coordinator.hasMore()) {
@@ -106,11 +107,15 @@ public final class Search {
                 violated = true;
             }
             // Only thread 0 reports progress.
-            if (number == 0 && System.nanoTime() - lastReport > REPORT_INTERVAL_NANOS) {
+            if (number == 0 && isReportDue()) {
                 lastReport = System.nanoTime();
                 coordinator.report(bytes.get());
             }
         }
+    }
+
+    private boolean isReportDue() {
+        return System.nanoTime() - lastReport > REPORT_INTERVAL_NANOS;
     }
 
     /** Checks for an interrupt and for the memory limit, and records either in {@link #stopReason}. */

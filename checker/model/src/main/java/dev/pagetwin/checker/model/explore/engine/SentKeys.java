@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.explore.engine;
 
+import dev.pagetwin.checker.model.explore.engine.keys.Hash;
+
 /**
  * A cache of the state keys that a {@link Slice} has already sent to other slices. A successor whose key is in the
  * cache is not sent again, which saves shuffle traffic. The cache is direct-mapped, with an equal number of slots for

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.explore.engine;
 
+import dev.pagetwin.checker.model.explore.engine.keys.SortedRuns;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -32,7 +33,7 @@ public final class Slice implements Serializable {
     /** For each partition, the keys of the visited states, as a few sorted arrays; see {@link SortedRuns}. */
     long[][][] visitedRuns = {};
 
-    /** For each of the {@link #chunks}, the {@link Links#position} of its first state. */
+    /** For each of the {@link #chunks}, the {@link StatePosition} of its first state. */
     long[] chunkPositions = {};
 
     /** For each of the {@link #chunks}, the number of its states. */
@@ -93,33 +94,41 @@ public final class Slice implements Serializable {
      * @param factor a divisor of the number of this slice's partitions
      */
     public List<Slice> split(int factor) {
-        int partitionsPerPart = links.length / factor;
         List<Slice> parts = new ArrayList<>();
-        for (int i = 0; i < factor; i++) {
-            Slice part = new Slice(
-                    number * factor + i,
-                    firstPartition + i * partitionsPerPart,
-                    partitionsPerPart,
-                    newStatesByAction.length);
-            part.visitedRuns = Arrays.stream(visitedRuns, i * partitionsPerPart, (i + 1) * partitionsPerPart)
-                    .toArray(long[][][]::new);
-            int[] chunksOfPart = IntStream.range(0, chunks.length)
-                    .filter(chunk -> part.owns(Links.partition(chunkPositions[chunk])))
-                    .toArray();
-            part.chunkPositions = Arrays.stream(chunksOfPart)
-                    .mapToLong(chunk -> chunkPositions[chunk])
-                    .toArray();
-            part.chunkSizes =
-                    Arrays.stream(chunksOfPart).map(chunk -> chunkSizes[chunk]).toArray();
-            part.chunks =
-                    Arrays.stream(chunksOfPart).mapToObj(chunk -> chunks[chunk]).toArray(long[][]::new);
-            parts.add(part);
+        for (int partIndex = 0; partIndex < factor; partIndex++) {
+            parts.add(part(partIndex, factor));
         }
         return parts;
     }
 
+    private Slice part(int partIndex, int partCount) {
+        int partitionsPerPart = partitionCount() / partCount;
+        int from = partIndex * partitionsPerPart;
+        int partNumber = number * partCount + partIndex;
+        Slice part = new Slice(partNumber, firstPartition + from, partitionsPerPart, newStatesByAction.length);
+        System.arraycopy(visitedRuns, from, part.visitedRuns, 0, partitionsPerPart);
+
+        int[] chunksOfPart = IntStream.range(0, chunks.length)
+                .filter(chunk -> part.owns(StatePosition.partitionOf(chunkPositions[chunk])))
+                .toArray();
+        part.chunkPositions = new long[chunksOfPart.length];
+        part.chunkSizes = new int[chunksOfPart.length];
+        part.chunks = new long[chunksOfPart.length][];
+        for (int i = 0; i < chunksOfPart.length; i++) {
+            int chunk = chunksOfPart[i];
+            part.chunkPositions[i] = chunkPositions[chunk];
+            part.chunkSizes[i] = chunkSizes[chunk];
+            part.chunks[i] = chunks[chunk];
+        }
+        return part;
+    }
+
+    int partitionCount() {
+        return links.length;
+    }
+
     private boolean owns(int partition) {
-        return partition >= firstPartition && partition < firstPartition + links.length;
+        return partition >= firstPartition && partition < firstPartition + partitionCount();
     }
 
     /**
@@ -157,16 +166,16 @@ public final class Slice implements Serializable {
 
     /** The slice that holds the parent link of the state at {@code position}. */
     public static int holding(long position, int slices, int partitions) {
-        return of(Links.partition(position), slices, partitions);
+        return of(StatePosition.partitionOf(position), slices, partitions);
     }
 
     /** Looks up a state's parent in the links of its slice. */
     public static Origins.Origin origin(byte[][] links, long position, int slices, int partitions) {
-        int partition = Links.partition(position);
+        int partition = StatePosition.partitionOf(position);
         int firstOfSlice = first(of(partition, slices, partitions), slices, partitions);
         Links.Reader reader = Links.of(links[partition - firstOfSlice]).reader();
         // The links are delta-encoded, so all earlier links must be read first.
-        for (long i = Links.index(position); i >= 0; i--) {
+        for (long i = StatePosition.indexOf(position); i >= 0; i--) {
             reader.next();
         }
         return new Origins.Origin(reader.parent(), reader.ordinal());

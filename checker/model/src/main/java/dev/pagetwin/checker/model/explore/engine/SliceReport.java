@@ -22,10 +22,10 @@ final class SliceReport {
         int actions = tally.enabled.length;
         long[] words = new long[HEADER_WORDS + 2 * actions + tally.counters.length];
         words[TRANSITIONS] = tally.transitions;
-        words[BAD_STATE] = violations.state();
-        words[BAD_STEP_PARENT] = violations.step();
-        words[BAD_STEP_ORDINAL] = violations.ordinal();
-        words[STALLED_STATE] = violations.stalled();
+        words[BAD_STATE] = violations.badStatePosition();
+        words[BAD_STEP_PARENT] = violations.badStepParentPosition();
+        words[BAD_STEP_ORDINAL] = violations.badStepOrdinal();
+        words[STALLED_STATE] = violations.stalledStatePosition();
         System.arraycopy(tally.enabled, 0, words, HEADER_WORDS, actions);
         System.arraycopy(tally.taken, 0, words, HEADER_WORDS + actions, actions);
         System.arraycopy(tally.counters, 0, words, HEADER_WORDS + 2 * actions, tally.counters.length);
@@ -39,16 +39,18 @@ final class SliceReport {
         }
         int actions = tally.enabled.length;
         tally.transitions += words[from + TRANSITIONS];
-        if (Violations.isSome(words[from + BAD_STATE])) {
+        if (words[from + BAD_STATE] != Violations.NONE) {
             violations.badState(words[from + BAD_STATE]);
         }
-        if (Violations.isSome(words[from + BAD_STEP_PARENT])) {
+        if (words[from + BAD_STEP_PARENT] != Violations.NONE) {
             violations.badStep(words[from + BAD_STEP_PARENT], (int) words[from + BAD_STEP_ORDINAL]);
         }
         violations.stalledState(words[from + STALLED_STATE]);
-        int at = from + HEADER_WORDS;
-        Totals.add(tally.enabled, Arrays.copyOfRange(words, at, at + actions));
-        Totals.add(tally.taken, Arrays.copyOfRange(words, at + actions, at + 2 * actions));
-        Totals.add(tally.counters, Arrays.copyOfRange(words, at + 2 * actions, words.length));
+        int enabledOffset = from + HEADER_WORDS;
+        int takenOffset = enabledOffset + actions;
+        int countersOffset = takenOffset + actions;
+        Totals.add(tally.enabled, Arrays.copyOfRange(words, enabledOffset, takenOffset));
+        Totals.add(tally.taken, Arrays.copyOfRange(words, takenOffset, countersOffset));
+        Totals.add(tally.counters, Arrays.copyOfRange(words, countersOffset, words.length));
     }
 }

@@ -23,14 +23,11 @@ import java.util.NoSuchElementException;
  * packs its partition and its index within that partition into one number. A message's <em>address</em> is its
  * destination slice and a sequence number.
  *
- * <p>{@link SuccessorMessage} defines the format of the messages, and {@link PartitionInbox} finds the new states.
+ * <p>{@link SuccessorMessage} defines the format of the messages. {@link NextSliceBuilder} does the second phase.
  *
  * <p>Both phases depend only on their arguments, so Spark may repeat them. Neither thread-safe nor reentrant.
  */
 public final class SliceWork {
-    /** The number of received words to buffer before processing them. */
-    private static final int MAX_BUFFERED_WORDS = 1 << 21;
-
     private final Model model;
     private final int partitions;
 
@@ -48,7 +45,7 @@ public final class SliceWork {
     /** The broken properties that the running expansion has found. */
     private final Violations violations = new Violations();
 
-    /** Computes the successors of a chunk, and keeps the statistics, which it calls its tally. */
+    /** Computes the successors of a chunk, and keeps the statistics. */
     private final Expansion expansion;
 
     /** The successors of the chunk that was expanded last. */
@@ -113,9 +110,7 @@ public final class SliceWork {
 
     /** Whether the running expansion has met a violation. */
     boolean foundViolation() {
-        // A state that breaks a property stops the expansion. A transition that breaks a property is only recorded.
-        boolean hasViolatingState = violations.isStopped();
-        return hasViolatingState || Violations.isSome(violations.step());
+        return violations.hasBadStateOrStep();
     }
 
     /** The messages of one expansion. They are computed on demand, one frontier chunk at a time, to save memory. */
@@ -125,7 +120,7 @@ public final class SliceWork {
         private final Deque<ShuffleMessage> ready = new ArrayDeque<>();
 
         /** The index of the next frontier chunk to expand. */
-        private int chunk;
+        private int nextChunk;
 
         /** Whether the last message, with the slice's statistics, has been added to {@link #ready}. */
         private boolean reportQueued;
@@ -138,21 +133,29 @@ public final class SliceWork {
         @Override
         public boolean hasNext() {
             while (ready.isEmpty() && !reportQueued) {
-                if (chunk < slice.chunks.length && !violations.isStopped()) {
-                    expansion.expand(
-                            successors, slice.chunkPositions[chunk], slice.chunkSizes[chunk], slice.chunks[chunk]);
-                    chunk++;
-                    // Remove the successors that this slice has sent before.
-                    sent.dropFrom(successors);
-                    packMessages(ready);
+                // A state that breaks a property stops the expansion. A transition that breaks one is only recorded.
+                if (nextChunk < slice.chunks.length && !violations.hasBadState()) {
+                    expandNextChunk();
                 } else {
-                    // The expansion has ended. Send the statistics to this slice itself, as its last message.
-                    long ownAddress = ShuffleMessage.address(slice.number, ShuffleMessage.LAST);
-                    ready.add(new ShuffleMessage(ownAddress, encodeReport()));
-                    reportQueued = true;
+                    queueReport();
                 }
             }
             return !ready.isEmpty();
+        }
+
+        private void expandNextChunk() {
+            long position = slice.chunkPositions[nextChunk];
+            expansion.expand(successors, position, slice.chunkSizes[nextChunk], slice.chunks[nextChunk]);
+            nextChunk++;
+            sent.dropFrom(successors);
+            packMessages(ready);
+        }
+
+        /** Sends the statistics and violations of the expansion to this slice itself, as its last message. */
+        private void queueReport() {
+            long ownAddress = ShuffleMessage.address(slice.number, ShuffleMessage.LAST);
+            ready.add(new ShuffleMessage(ownAddress, SliceReport.of(expansion.tally(), violations)));
+            reportQueued = true;
         }
 
         /** @throws NoSuchElementException if all messages have been returned */
@@ -165,16 +168,10 @@ public final class SliceWork {
         }
     }
 
-    /** Encodes the statistics and the violations of the expansion. */
-    private long[] encodeReport() {
-        return SliceReport.of(expansion.tally(), violations);
-    }
-
     /** Packs the successors into one message per destination slice. */
     private void packMessages(Deque<ShuffleMessage> ready) {
         for (int slice = 0; slice < slices; slice++) {
             // The successors are sorted by partition, so all successors for one slice are adjacent.
-            // start() gives the index of a partition's first successor.
             int from = successors.start(firstPartitionOf(slice));
             int end = successors.start(firstPartitionOf(slice + 1));
             if (from < end) {
@@ -189,99 +186,6 @@ public final class SliceWork {
 
     /** Builds the next slice from the previous one and its messages, which must be in address order. */
     public Slice accept(Slice before, Iterator<ShuffleMessage> messages) {
-        // A slice has one entry of links for each of its partitions.
-        int partitionCount = before.links.length;
-        Slice next = new Slice(
-                before.number,
-                before.firstPartition,
-                partitionCount,
-                model.actions().size());
-        PartitionInbox[] inboxes = newInboxes(before);
-        receive(messages, inboxes, before.firstPartition, next);
-        buildFrontier(inboxes, before, next);
-        return next;
-    }
-
-    /** Sorts the successors in the messages into the inboxes, and stores the slice's own report in {@code next}. */
-    private void receive(Iterator<ShuffleMessage> messages, PartitionInbox[] inboxes, int firstPartition, Slice next) {
-        List<SuccessorMessage> buffered = new ArrayList<>();
-        long bufferedWords = 0;
-        while (messages.hasNext()) {
-            ShuffleMessage message = messages.next();
-            long sequenceNumber = ShuffleMessage.place(message.address());
-            if (sequenceNumber == ShuffleMessage.LAST) {
-                // This is the slice's message to itself, with the statistics of its expansion.
-                next.report = message.words();
-                continue;
-            }
-            buffered.add(new SuccessorMessage(message, keyWords, payloadWords));
-            bufferedWords += message.words().length;
-            if (bufferedWords > MAX_BUFFERED_WORDS) {
-                deliver(buffered, inboxes, firstPartition);
-                bufferedWords = 0;
-            }
-        }
-        deliver(buffered, inboxes, firstPartition);
-    }
-
-    /** Builds the frontier of {@code next} from the unvisited states in the inboxes. */
-    private void buildFrontier(PartitionInbox[] inboxes, Slice before, Slice next) {
-        Frontier frontier = new Frontier();
-        for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
-            // A Spool is a list of states, stored in segments. Each segment becomes one chunk.
-            Spool unvisited = inboxes[partitionIndex].takeUnvisited(before, next, partitionIndex);
-            frontier.add(before.firstPartition + partitionIndex, unvisited);
-            // The inbox may be large. Replace it by an empty inbox, so that it can be garbage collected now.
-            inboxes[partitionIndex] = new PartitionInbox(keyWords, payloadWords, /* expectedStates= */ 0);
-        }
-        frontier.storeIn(next);
-    }
-
-    /**
-     * An empty inbox for each partition of the slice. Each inbox is sized for twice as many states as its partition had
-     * in the last frontier.
-     */
-    private PartitionInbox[] newInboxes(Slice before) {
-        PartitionInbox[] inboxes = new PartitionInbox[before.links.length];
-        int[] frontierSizes = new int[inboxes.length];
-        for (int chunk = 0; chunk < before.chunks.length; chunk++) {
-            int partition = Links.partition(before.chunkPositions[chunk]);
-            frontierSizes[partition - before.firstPartition] += before.chunkSizes[chunk];
-        }
-        for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
-            inboxes[partitionIndex] = new PartitionInbox(keyWords, payloadWords, 2 * frontierSizes[partitionIndex]);
-        }
-        return inboxes;
-    }
-
-    /** Delivers buffered messages one partition at a time, to keep that partition's table in the CPU cache. */
-    private void deliver(List<SuccessorMessage> buffered, PartitionInbox[] inboxes, int firstPartition) {
-        for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
-            for (SuccessorMessage message : buffered) {
-                // This delivers only the message's successors that belong to this partition.
-                message.deliverTo(inboxes[partitionIndex], firstPartition + partitionIndex, partitionBits);
-            }
-        }
-        buffered.clear();
-    }
-
-    /** Collects the chunks of the next frontier from all partitions, with the position of each chunk's first state. */
-    private static final class Frontier {
-        private final List<Spool.Segment> chunks = new ArrayList<>();
-        private final List<Long> chunkPositions = new ArrayList<>();
-
-        private void add(int partition, Spool states) {
-            for (Spool.Segment segment : states.segments()) {
-                chunks.add(segment);
-                chunkPositions.add(Links.position(partition, segment.first()));
-            }
-        }
-
-        private void storeIn(Slice next) {
-            next.chunkPositions =
-                    chunkPositions.stream().mapToLong(Long::longValue).toArray();
-            next.chunkSizes = chunks.stream().mapToInt(Spool.Segment::records).toArray();
-            next.chunks = chunks.stream().map(Spool.Segment::trimmed).toArray(long[][]::new);
-        }
+        return new NextSliceBuilder(model, partitionBits, before).build(messages);
     }
 }

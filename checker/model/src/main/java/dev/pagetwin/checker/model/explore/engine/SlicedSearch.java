@@ -10,9 +10,6 @@ import java.util.Locale;
  *
  * <p>A violation of safety, by a state or by a transition, ends the search after its level. A <em>stall</em>, a state
  * that violates a progress property, does not end the search. A stall is reported only if no safety violation is found.
- *
- * <p>{@link Violations} gives the position of the first violation of each kind, and {@code Violations.isSome} tells
- * whether there is one.
  */
 public final class SlicedSearch {
     private final Model model;
@@ -68,35 +65,42 @@ public final class SlicedSearch {
         for (long[] summary : summaries) {
             SliceReport.add(summary, Slice.HEAD + actions, tally, violations);
         }
-        if (stallLevel < 0 && Violations.isSome(violations.stalled())) {
+        if (stallLevel < 0 && violations.hasStalledState()) {
             stallLevel = expandedLevel;
-            stallPosition = violations.stalled();
+            stallPosition = violations.stalledStatePosition();
         }
         // A slice stops at a violating state, so the counts of this level are incomplete and are left out.
-        if (Violations.isSome(violations.state())) {
+        if (violations.hasBadState()) {
             hasFrontier = false;
             return;
         }
         long states = 0;
         long bytes = 0;
-        long[] newStatesByAction = new long[actions];
         for (long[] summary : summaries) {
             states += summary[Slice.SUMMARY_STATES];
             bytes += summary[Slice.SUMMARY_BYTES];
-            // No action leads to an initial state.
-            for (int i = 0; expandedLevel >= 0 && i < actions; i++) {
-                newStatesByAction[i] += summary[Slice.HEAD + i];
-            }
         }
-        Totals.add(totals.fresh, newStatesByAction);
+        // No action leads to an initial state.
+        boolean areInitialStates = expandedLevel < 0;
+        if (!areInitialStates) {
+            addNewStatesByAction(summaries);
+        }
         if (states > 0) {
             totals.addLevel(states);
         }
         totals.add(tally);
         tally.clear();
-        hasFrontier = states > 0 && !Violations.isSome(violations.step());
+        hasFrontier = states > 0 && !violations.hasBadStep();
         frontier = states;
         report(bytes);
+    }
+
+    private void addNewStatesByAction(List<long[]> summaries) {
+        for (long[] summary : summaries) {
+            for (int action = 0; action < totals.fresh.length; action++) {
+                totals.fresh[action] += summary[Slice.HEAD + action];
+            }
+        }
     }
 
     /** Tells the observer how far the search is. */
@@ -117,17 +121,15 @@ public final class SlicedSearch {
 
     /** The search result. Call once {@link #hasMore} is false. */
     public SearchResult outcome(Origins origins) {
-        if (Violations.isSome(violations.state()) || Violations.isSome(violations.step())) {
+        if (violations.hasBadStateOrStep()) {
             return violated(new Tracer(model, origins).violation(violations, expandedLevel));
         }
         // If states remain, the search has stopped at its limit on the number of states.
         if (hasFrontier) {
-            return stallOr(incomplete(String.format(Locale.ROOT, "more than %,d states", model.maxStates())), origins);
+            String reason = String.format(Locale.ROOT, "more than %,d states", model.maxStates());
+            return stallOr(incomplete(reason), origins);
         }
-        return stallOr(
-                SearchResult.of(
-                        model, totals, SearchResult.Status.EXHAUSTED, /* violation= */ null, /* reason= */ null),
-                origins);
+        return stallOr(exhausted(), origins);
     }
 
     /**
@@ -135,7 +137,14 @@ public final class SlicedSearch {
      * A stall counts even if the search is incomplete.
      */
     SearchResult stallOr(SearchResult otherwise, Origins origins) {
-        return stallLevel < 0 ? otherwise : violated(new Tracer(model, origins).stall(stallLevel, stallPosition));
+        if (stallLevel < 0) {
+            return otherwise;
+        }
+        return violated(new Tracer(model, origins).stall(stallLevel, stallPosition));
+    }
+
+    private SearchResult exhausted() {
+        return SearchResult.of(model, totals, SearchResult.Status.EXHAUSTED, /* violation= */ null, /* reason= */ null);
     }
 
     private SearchResult violated(SearchResult.Violation violation) {

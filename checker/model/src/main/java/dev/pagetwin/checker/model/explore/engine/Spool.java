@@ -32,7 +32,7 @@ final class Spool {
             this.words = words;
         }
 
-        /** The number of its first record. */
+        /** The index of the segment's first record in the whole list. */
         long first() {
             return first;
         }
@@ -56,7 +56,6 @@ final class Spool {
     Spool(int recordWords, int segmentWords) {
         this.recordWords = recordWords;
         this.segmentWords = segmentWords;
-
         this.last = new Segment(0, NONE);
     }
 
@@ -88,10 +87,8 @@ final class Spool {
         if (last.words.length == 0 || neededWords > segmentWords) {
             last = new Segment(records, new long[Math.max(length, MIN_SEGMENT_WORDS)]);
             segments.add(last);
-
         } else {
             int size = Math.min(segmentWords, Math.max(neededWords, 2 * last.words.length));
-
             last.words = Arrays.copyOf(last.words, size);
         }
         return last;

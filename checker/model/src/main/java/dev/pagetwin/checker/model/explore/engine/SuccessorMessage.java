@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.explore.engine;
 
+import dev.pagetwin.checker.model.explore.engine.keys.Hash;
+
 /**
  * The format of a {@link ShuffleMessage} that carries successor states from one slice of the search to another, and a
  * cursor that reads one such message. A message with n successors is an array of longs:

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.explore.engine;
 
+import dev.pagetwin.checker.model.explore.engine.keys.Hash;
 import java.util.Arrays;
 
 /**

@@ -30,18 +30,16 @@ final class Tracer {
 
     /** The first violation that expanding this level has found, with a shortest trace. */
     SearchResult.Violation violation(Violations found, int level) {
-        // Either a state violates a property, or a transition does. In both cases, first trace the way to the state.
-        boolean inState = Violations.isSome(found.state());
-
-        Deque<Integer> ordinals = ordinalsLeadingTo(level, inState ? found.state() : found.step());
-        if (!inState) {
-            ordinals.addLast(found.ordinal());
-        }
-        ShortestTrace trace = replay(ordinals);
-        if (inState) {
+        if (found.hasBadState()) {
+            ShortestTrace trace = replay(ordinalsLeadingTo(level, found.badStatePosition()));
             loadPicked();
+            return violation(expander.violation(), trace, /* ofProgress= */ false);
         }
-        return violation(inState ? expander.violation() : picker.brokenProperty, trace, /* ofProgress= */ false);
+        // A transition violates a property. Trace the way to the state from which it starts, and then take it.
+        Deque<Integer> ordinals = ordinalsLeadingTo(level, found.badStepParentPosition());
+        ordinals.addLast(found.badStepOrdinal());
+        ShortestTrace trace = replay(ordinals);
+        return violation(picker.brokenProperty, trace, /* ofProgress= */ false);
     }
 
     /** Builds the violation, with its trace, for a state that cannot make progress. */

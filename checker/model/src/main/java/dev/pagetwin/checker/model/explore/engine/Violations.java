@@ -13,65 +13,69 @@ package dev.pagetwin.checker.model.explore.engine;
  * </ul>
  */
 final class Violations {
-    private static final long NONE = Long.MAX_VALUE;
+    /** The position that stands for no violation. Every real position is lower. */
+    static final long NONE = Long.MAX_VALUE;
 
-    private boolean stop;
-    private long state = NONE;
+    private long badStatePosition = NONE;
 
-    /** The position of the state from which the first bad step starts. */
-    private long step = NONE;
+    // The first bad step: the state from which it starts, and its index among that state's transitions.
+    private long badStepParentPosition = NONE;
+    private int badStepOrdinal;
 
-    private long stalled = NONE;
-
-    /** The index of that step among the state's transitions. */
-    private int ordinal;
+    private long stalledStatePosition = NONE;
 
     void badState(long position) {
-        state = Math.min(state, position);
-        stop = true;
+        badStatePosition = Math.min(badStatePosition, position);
     }
 
-    void badStep(long position, int successor) {
-        if (position < step || position == step && successor < ordinal) {
-            step = position;
-            ordinal = successor;
+    void badStep(long parentPosition, int ordinal) {
+        boolean isEarlierInSameState = parentPosition == badStepParentPosition && ordinal < badStepOrdinal;
+        if (parentPosition < badStepParentPosition || isEarlierInSameState) {
+            badStepParentPosition = parentPosition;
+            badStepOrdinal = ordinal;
         }
     }
 
     void stalledState(long position) {
-        stalled = Math.min(stalled, position);
-    }
-
-    long stalled() {
-        return stalled;
+        stalledStatePosition = Math.min(stalledStatePosition, position);
     }
 
     /** Discards the recorded violations. */
     void clear() {
-        stop = false;
-        stalled = NONE;
-        state = NONE;
-        step = NONE;
+        badStatePosition = NONE;
+        badStepParentPosition = NONE;
+        stalledStatePosition = NONE;
     }
 
-    boolean isStopped() {
-        return stop;
+    boolean hasBadState() {
+        return badStatePosition != NONE;
     }
 
-    long state() {
-        return state;
+    boolean hasBadStep() {
+        return badStepParentPosition != NONE;
     }
 
-    long step() {
-        return step;
+    boolean hasBadStateOrStep() {
+        return hasBadState() || hasBadStep();
     }
 
-    int ordinal() {
-        return ordinal;
+    boolean hasStalledState() {
+        return stalledStatePosition != NONE;
     }
 
-    /** Whether a position that this class has returned stands for a violation. */
-    static boolean isSome(long position) {
-        return position != NONE;
+    long badStatePosition() {
+        return badStatePosition;
+    }
+
+    long badStepParentPosition() {
+        return badStepParentPosition;
+    }
+
+    int badStepOrdinal() {
+        return badStepOrdinal;
+    }
+
+    long stalledStatePosition() {
+        return stalledStatePosition;
     }
 }

@@ -14,7 +14,10 @@ import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** A pool of worker threads that includes the calling thread. */
+/**
+ * A pool of worker threads that includes the calling thread. {@link #run} runs one task on all workers at once, as each
+ * phase of a {@link Search} does. {@link #inOrder} spreads numbered tasks over the workers.
+ */
 public final class WorkerPool implements AutoCloseable {
 
     private final int workers;
@@ -63,8 +66,11 @@ public final class WorkerPool implements AutoCloseable {
         if (failure instanceof Error error) {
             throw error;
         }
+        if (failure instanceof RuntimeException unchecked) {
+            throw unchecked;
+        }
         if (failure != null) {
-            throw failure instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(failure);
+            throw new IllegalStateException(failure);
         }
     }
 

@@ -14,12 +14,12 @@ class PiecesTest {
     void linksRoundTrip() {
         Links links = new Links();
         for (int i = 0; i < 1000; i++) {
-            links.add(Links.position(i / 100, i % 100L * 5000), i * 7);
+            links.add(StatePosition.pack(i / 100, i % 100L * 5000), i * 7);
         }
         Links.Reader reader = links.reader();
         for (int i = 0; i < 1000; i++) {
             assertThat(reader.next()).isTrue();
-            assertThat(reader.parent()).isEqualTo(Links.position(i / 100, i % 100L * 5000));
+            assertThat(reader.parent()).isEqualTo(StatePosition.pack(i / 100, i % 100L * 5000));
             assertThat(reader.ordinal()).isEqualTo(i * 7);
         }
         assertThat(reader.next()).isFalse();

@@ -1,9 +1,9 @@
-package dev.pagetwin.checker.model.explore.engine;
+package dev.pagetwin.checker.model.explore.engine.keys;
 
 import java.util.BitSet;
 
 /**
- * The keys of the states that have arrived in one partition during one search level. {@link PartitionInbox} uses this
+ * The keys of the states that have arrived in one partition during one search level. {@code PartitionInbox} uses this
  * set to drop the states that arrive twice, and the states that an earlier level has visited. A <em>partition</em> is a
  * share of all states, chosen by the hash of their keys.
  *
@@ -14,7 +14,7 @@ import java.util.BitSet;
  * hash. A key's slot here is its hash scaled to the capacity, so this table is almost sorted by hash too. Looking up a
  * whole run, or turning the table into a run, is therefore one sequential pass over memory.
  */
-final class ArrivedKeys {
+public final class ArrivedKeys {
     private static final int MIN_CAPACITY = 64;
 
     /** The most keys for which the table is sized in advance. */
@@ -37,11 +37,9 @@ final class ArrivedKeys {
     private int size;
 
     /**
-     * Creates a table with room for about the expected number of keys. It grows if more arrive.
-     *
-     * @param expected how many keys may arrive; it grows if there are more
+     * Creates a table with room for about the expected number of keys. The table grows if more arrive.
      */
-    ArrivedKeys(int keyWords, int expected) {
+    public ArrivedKeys(int keyWords, int expected) {
         this.keyWords = keyWords;
         // Round up to the next higher power of two.
         this.capacity = Math.max(MIN_CAPACITY, Integer.highestOneBit(Math.min(expected, MAX_EXPECTED)) << 1);
@@ -49,18 +47,18 @@ final class ArrivedKeys {
         this.arrivalNumbers = new int[capacity];
     }
 
-    int size() {
+    public int size() {
         return size;
     }
 
-    /** Adds the key at offset {@code at}; returns whether it is new. */
-    boolean add(long[] keys, int at, long hash) {
-        int slot = findSlot(keys, at, hash);
+    /** Adds the key at this offset; returns whether it is new. */
+    public boolean add(long[] keys, int offset, long hash) {
+        int slot = findSlot(keys, offset, hash);
         if (isOccupied(slot)) {
             return false;
         }
         size++;
-        put(slot, keys, at, /* number= */ size);
+        put(slot, keys, offset, /* number= */ size);
         boolean isOverHalfFull = 2L * size > capacity;
         if (isOverHalfFull) {
             grow();
@@ -77,9 +75,9 @@ final class ArrivedKeys {
         return hasNonZeroKey || arrivalNumbers[slot] != 0;
     }
 
-    /** The arrival number of the key at offset {@code at}, or -1. */
-    private int arrivalNumberOf(long[] keys, int at) {
-        return arrivalNumbers[findSlot(keys, at, Hash.at(keys, at, keyWords))] - 1;
+    /** The arrival number of the key at this offset, or -1. */
+    private int arrivalNumberOf(long[] keys, int offset) {
+        return arrivalNumbers[findSlot(keys, offset, Hash.at(keys, offset, keyWords))] - 1;
     }
 
     /** The slot at which probing starts: the low 32 bits of the hash, scaled to the capacity. */
@@ -89,8 +87,8 @@ final class ArrivedKeys {
     }
 
     /** The slot of the key, or the free one where it goes. */
-    private int findSlot(long[] keys, int at, long hash) {
-        return keyWords == 1 ? findSlot(keys[at], hash) : findSlot(keys[at], keys[at + 1], hash);
+    private int findSlot(long[] keys, int offset, long hash) {
+        return keyWords == 1 ? findSlot(keys[offset], hash) : findSlot(keys[offset], keys[offset + 1], hash);
     }
 
     /** Probes for a key of one word. */
@@ -118,11 +116,11 @@ final class ArrivedKeys {
         return slot;
     }
 
-    private void put(int slot, long[] keys, int at, int number) {
+    private void put(int slot, long[] keys, int offset, int number) {
         arrivalNumbers[slot] = number;
-        slots[slot * keyWords] = keys[at];
+        slots[slot * keyWords] = keys[offset];
         if (keyWords == 2) {
-            slots[2 * slot + 1] = keys[at + 1];
+            slots[2 * slot + 1] = keys[offset + 1];
         }
     }
 
@@ -147,11 +145,14 @@ final class ArrivedKeys {
     }
 
     /** The arrival numbers of the keys found in any of the sorted runs. */
-    BitSet in(long[][] runs) {
+    public BitSet in(long[][] runs) {
         BitSet found = new BitSet(size);
+        if (size == 0) {
+            return found;
+        }
         for (long[] run : runs) {
-            for (int at = 0; size > 0 && at < run.length; at += keyWords) {
-                int number = arrivalNumberOf(run, at);
+            for (int offset = 0; offset < run.length; offset += keyWords) {
+                int number = arrivalNumberOf(run, offset);
                 if (number >= 0) {
                     found.set(number);
                 }
@@ -161,7 +162,7 @@ final class ArrivedKeys {
     }
 
     /** A sorted run of all keys whose arrival number is not in {@code duplicates}. */
-    long[] runWithout(BitSet duplicates) {
+    public long[] runWithout(BitSet duplicates) {
         // First add the keys in table order, except for those whose probing has wrapped around.
         long[] run = new long[(size - duplicates.cardinality()) * keyWords];
         int runSize = 0;
@@ -192,12 +193,17 @@ final class ArrivedKeys {
         if (arrivalNumbers[slot] == 0 || duplicates.get(arrivalNumbers[slot] - 1)) {
             return runSize;
         }
-        int at = runSize;
-        while (at > 0 && SortedRuns.compare(run, (at - 1) * keyWords, slots, slot * keyWords, keyWords) > 0) {
-            System.arraycopy(run, (at - 1) * keyWords, run, at * keyWords, keyWords);
-            at--;
+        int index = runSize;
+        while (index > 0 && sortsAfterSlot(run, index - 1, slot)) {
+            System.arraycopy(run, (index - 1) * keyWords, run, index * keyWords, keyWords);
+            index--;
         }
-        System.arraycopy(slots, slot * keyWords, run, at * keyWords, keyWords);
+        System.arraycopy(slots, slot * keyWords, run, index * keyWords, keyWords);
         return runSize + 1;
+    }
+
+    /** Whether the key with this index in the run sorts after the key in the slot. */
+    private boolean sortsAfterSlot(long[] run, int index, int slot) {
+        return SortedRuns.compare(run, index * keyWords, slots, slot * keyWords, keyWords) > 0;
     }
 }

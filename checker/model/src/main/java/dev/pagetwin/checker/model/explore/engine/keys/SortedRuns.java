@@ -1,11 +1,11 @@
-package dev.pagetwin.checker.model.explore.engine;
+package dev.pagetwin.checker.model.explore.engine.keys;
 
 /**
  * Stores the keys of the states that one partition has visited in earlier search levels. A hash table would need spare
  * room, so the keys are kept in <em>runs</em>: plain arrays of keys, sorted by {@link #compare}. Each level adds one
  * run, which {@link ArrivedKeys} produces. A key is {@code keyWords} longs, 1 or 2.
  */
-final class SortedRuns {
+public final class SortedRuns {
     private SortedRuns() {}
 
     /** Compares the keys at two offsets: first by the low 32 bits of their hashes, then by their words. */
@@ -22,7 +22,7 @@ final class SortedRuns {
     }
 
     /** Merges two runs that have no key in common. */
-    static long[] merged(long[] left, long[] right, int keyWords) {
+    public static long[] merged(long[] left, long[] right, int keyWords) {
         long[] merged = new long[left.length + right.length];
         int leftOffset = 0;
         int rightOffset = 0;
@@ -44,7 +44,7 @@ final class SortedRuns {
      * Returns the runs with one more appended. While the last run is at most twice as long as the new one, the two are
      * merged. The lengths thus fall geometrically, and the runs stay few.
      */
-    static long[][] with(long[][] runs, long[] newRun, int keyWords) {
+    public static long[][] with(long[][] runs, long[] newRun, int keyWords) {
         long[] last = newRun;
         int keptRuns = runs.length;
         while (keptRuns > 0 && runs[keptRuns - 1].length <= 2 * (long) last.length) {

@@ -1,0 +1,118 @@
+package dev.pagetwin.checker.model.explore.engine;
+
+import dev.pagetwin.checker.model.explore.engine.keys.Hash;
+import dev.pagetwin.checker.model.explore.engine.keys.RecentKeys;
+import java.util.Arrays;
+
+/**
+ * Collects the successors that an {@link Expansion} finds for one chunk of states, and drops most duplicates among
+ * them. At the end of the chunk, it sorts them by hash partition into a {@link Successors} batch. The arrays are reused
+ * for the next chunk.
+ *
+ * <p>A successor's <em>key</em> identifies it, its <em>payload</em> is its full encoding, and its <em>origin</em> says
+ * how it was reached; see {@link Successors#origin}.
+ */
+final class SuccessorCollector {
+    /** The number of successors for which the arrays have room at first. */
+    private static final int INITIAL_CAPACITY = 1 << 10;
+
+    /** The length of a key in longs: 1 or 2. */
+    private final int keyWords;
+
+    private final boolean hasPayloads;
+    private final boolean payloadsVaryInLength;
+
+    /** Log2 of the number of partitions. */
+    private final int partitionBits;
+
+    /** How many of the collected successors belong to each partition. */
+    private final int[] countByPartition;
+
+    private final RecentKeys recentKeys;
+
+    // The successors collected so far, in parallel arrays. The offsets point into the payloads of the batch.
+    private long[] keys;
+    private long[] origins;
+    private int[] payloadOffsets;
+    private int successorCount;
+
+    /** The batch for this chunk. Payloads go into it at once, and keys and origins at the chunk's end. */
+    private Successors batch;
+
+    SuccessorCollector(Model model, int partitionBits) {
+        this.keyWords = model.keys().words();
+        this.hasPayloads = model.payloadWords() != 0;
+        this.payloadsVaryInLength = model.payloadWords() == Model.VARIABLE;
+        this.partitionBits = partitionBits;
+        this.countByPartition = new int[1 << partitionBits];
+        this.recentKeys = new RecentKeys(keyWords);
+        this.keys = new long[keyWords * INITIAL_CAPACITY];
+        this.origins = new long[INITIAL_CAPACITY];
+        this.payloadOffsets = new int[hasPayloads ? INITIAL_CAPACITY : 0];
+        this.batch = new Successors(keyWords, hasPayloads);
+    }
+
+    /** Starts to collect the successors of the chunk whose first state has this position. */
+    void beginChunk(Successors output, long chunkPosition) {
+        batch = output;
+        batch.begin(chunkPosition);
+        successorCount = 0;
+        Arrays.fill(countByPartition, 0);
+        recentKeys.clear();
+    }
+
+    /** Sorts the collected successors into the batch. */
+    void endChunk() {
+        batch.fill(keys, origins, payloadOffsets, successorCount, countByPartition, partitionBits);
+    }
+
+    /** Collects a successor whose one-word key is the whole state. */
+    void add(long origin, long key) {
+        long hash = Hash.of(key);
+        boolean isNew = recentKeys.add(hash, key);
+        if (isNew) {
+            int index = appendOrigin(origin, hash);
+            keys[index] = key;
+        }
+    }
+
+    /** Collects a successor whose payload is in {@code words}. If keys have only one word, {@code hi} is ignored. */
+    void add(long origin, long hi, long lo, long[] words, int from, int length) {
+        long hash = keyWords == 1 ? Hash.of(lo) : Hash.of(hi, lo);
+        boolean isNew = keyWords == 1 ? recentKeys.add(hash, lo) : recentKeys.add(hash, hi, lo);
+        if (!isNew) {
+            return;
+        }
+        int index = appendOrigin(origin, hash);
+        if (keyWords == 1) {
+            keys[index] = lo;
+        } else {
+            keys[2 * index] = hi;
+            keys[2 * index + 1] = lo;
+        }
+        if (hasPayloads) {
+            payloadOffsets[index] = batch.carry(words, from, length, payloadsVaryInLength);
+        }
+    }
+
+    /** Makes room for one more successor, stores its origin, and returns its index in the arrays. */
+    private int appendOrigin(long origin, long hash) {
+        int index = successorCount;
+        if (index == origins.length) {
+            growByHalf();
+        }
+        origins[index] = origin;
+        countByPartition[Hash.partition(hash, partitionBits)]++;
+        successorCount = index + 1;
+        return index;
+    }
+
+    private void growByHalf() {
+        int capacity = origins.length + origins.length / 2;
+        keys = Arrays.copyOf(keys, capacity * keyWords);
+        origins = Arrays.copyOf(origins, capacity);
+        if (hasPayloads) {
+            payloadOffsets = Arrays.copyOf(payloadOffsets, capacity);
+        }
+    }
+}
