@@ -101,7 +101,6 @@ final class CheckCommand extends Command {
     @Override
     public Integer call() {
         if (threads != null) {
-            // reject throws if an option in its list was given. Its first argument is the context for the message.
             reject("with --threads", "--engine", "--master", "--shards", "--conf");
         }
         if (watch) {
@@ -143,7 +142,6 @@ final class CheckCommand extends Command {
         try (@Nullable SearchCluster cluster = engine.connect()) {
             Design design = designOptions.selected();
             Compare compare = comparison.of(design);
-            // designOptions.on sends the design to the workers of the cluster, if there is a cluster.
             RandomCheck.Settings settings = new RandomCheck.Settings(
                     presets.names(), counterexamples, verbose, designOptions.on(cluster, compare));
             return new DesignTarget(design, compare, settings, /* exhaustive= */ null).check(context);

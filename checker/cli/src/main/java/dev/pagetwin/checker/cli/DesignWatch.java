@@ -91,7 +91,6 @@ final class DesignWatch {
      * round has finished.
      */
     int follow() {
-        // Let Ctrl-C set the stop flag instead of ending the JVM.
         command.pollsStop();
         // With the cache on, Java would keep reading the old contents of a jar that has been rebuilt.
         URLConnection.setDefaultUseCaches("jar", /* defaultVal= */ false);
@@ -131,7 +130,6 @@ final class DesignWatch {
         } catch (Cancelled e) {
             return false;
         } catch (RuntimeException | Error e) {
-            // Print the error as Main would, and take its exit code.
             exitCode = Main.failed(command.root(), command.err(), e);
             return true;
         } finally {

@@ -110,7 +110,6 @@ final class HuntCommand extends Command {
      */
     @Override
     public Integer call() {
-        // Let Ctrl-C set the stop flag instead of ending the JVM, so that the results so far are reported.
         pollsStop();
         // These two options come with the Reports mixin, but make no sense for this command, so refuse them.
         reject("with hunt", "--baseline", "--bisect");

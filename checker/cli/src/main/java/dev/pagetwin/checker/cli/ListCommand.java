@@ -12,7 +12,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin list}: chooses one of the lists of {@link Catalog} or {@link PresetLists}, and prints it. */
+/** {@code pagetwin list}: chooses one of the lists of {@link ModelCatalogs} or {@link PresetLists}, and prints it. */
 @CommandLine.Command(
         name = "list",
         header = "List designs, presets, seeded bugs, operations and more.",
@@ -60,12 +60,12 @@ final class ListCommand extends Command {
             reject("with list " + list, "--preset");
         }
         Catalog catalog = switch (list) {
-            case "designs" -> Catalog.designs();
+            case "designs" -> ModelCatalogs.designs();
             case "features" -> PresetLists.features(word);
             case "presets" -> presetCatalog();
-            case "bugs" -> Catalog.bugs();
-            case "ops" -> Catalog.ops(PresetSelection.presetNamed("--preset", preset).bounds(), word);
-            case "invariants" -> Catalog.invariants();
+            case "bugs" -> ModelCatalogs.bugs();
+            case "ops" -> ModelCatalogs.ops(PresetSelection.presetNamed("--preset", preset).bounds(), word);
+            case "invariants" -> ModelCatalogs.invariants();
             default ->
                 throw new BadInput("list: found '" + list + "', expected one of " + String.join(", ", new Lists()));
         };
@@ -79,7 +79,7 @@ final class ListCommand extends Command {
             return PresetLists.families();
         }
         boolean namesFamily = !Presets.members(word).isEmpty();
-        return Catalog.presets(namesFamily ? Presets.members(word) : PresetSelection.expandNames("list presets", List.of(word)));
+        return ModelCatalogs.presets(namesFamily ? Presets.members(word) : PresetSelection.expandNames("list presets", List.of(word)));
     }
 
     /** The names of the lists, for shell completion and the error message. */

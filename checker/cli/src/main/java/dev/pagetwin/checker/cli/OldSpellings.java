@@ -153,39 +153,44 @@ final class OldSpellings {
      */
     private List<String> currentSpelling() {
         List<String> words = new ArrayList<>(globalOptions);
-        List<String> rest = new ArrayList<>(arguments);
-        // The patch series that the command line names, if that series now has litmus tests.
-        String series = operands.stream()
-                .filter(REVIEWS_WITH_LITMUS_TESTS::contains)
-                .findFirst()
-                .orElse(null);
-        // A moved option shows that the user wants a real kernel. Without such an option, the user wants the model.
-        if (command.equals("run") && hasFile(StepFile.EXTENSION) && !hasMovedOption()) {
-            // "run a.steps" is now "replay a.steps".
-            words.add("replay");
-        } else if (command.equals("review") && series != null && hasMovedOption()) {
-            words.addAll(List.of(SECOND_PROGRAM, "run"));
+        List<String> currentArguments = new ArrayList<>(arguments);
+        String series = seriesWithLitmusTests();
+        if (command.equals("review") && series != null && hasMovedOption()) {
             // "review SERIES" on a kernel is now a run of the litmus tests of that series.
-            rest.remove(series);
-            rest.add("checker/linux/counterexamples/litmus/" + series);
-        } else if (command.equals("run") && hasFile(StepFile.EXTENSION)) {
-            // "run a.steps" on a kernel is now "linux replay a.steps".
-            words.addAll(List.of(SECOND_PROGRAM, "replay"));
-        } else if (command.equals("replay") && hasFile(".litmus")) {
-            // "replay a.litmus" is now "linux run a.litmus".
             words.addAll(List.of(SECOND_PROGRAM, "run"));
-        } else if (hasMovedToSecondProgram()) {
-            words.addAll(List.of(SECOND_PROGRAM, command));
+            currentArguments.remove(series);
+            currentArguments.add("checker/linux/counterexamples/litmus/" + series);
         } else {
-            words.add(command);
+            words.addAll(currentCommand());
         }
         if (words.contains(SECOND_PROGRAM)) {
             // --trace has no replacement.
-            rest.remove("--trace");
-            rest.replaceAll(OldSpellings::currentArgument);
+            currentArguments.remove("--trace");
+            currentArguments.replaceAll(OldSpellings::currentArgument);
         }
-        words.addAll(rest);
+        words.addAll(currentArguments);
         return words;
+    }
+
+    /** The patch series that the command line names, if that series now has litmus tests; otherwise null. */
+    private @Nullable String seriesWithLitmusTests() {
+        return operands.stream()
+                .filter(REVIEWS_WITH_LITMUS_TESTS::contains)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** The one or two words by which the command is called today. */
+    private List<String> currentCommand() {
+        if (command.equals("run") && hasFile(StepFile.EXTENSION)) {
+            // "run a.steps" is now "replay a.steps". A moved option shows that the user wants a real kernel.
+            return hasMovedOption() ? List.of(SECOND_PROGRAM, "replay") : List.of("replay");
+        }
+        if (command.equals("replay") && hasFile(".litmus")) {
+            // "replay a.litmus" is now "linux run a.litmus".
+            return List.of(SECOND_PROGRAM, "run");
+        }
+        return hasMovedToSecondProgram() ? List.of(SECOND_PROGRAM, command) : List.of(command);
     }
 
     /** Whether the command keeps its name, but must now be preceded by {@code linux}. */

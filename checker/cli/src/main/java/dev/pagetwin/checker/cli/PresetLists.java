@@ -69,7 +69,7 @@ final class PresetLists {
         presets.addAll(Presets.family("triples"));
         presets.addAll(Presets.family("wide"));
         presets.addAll(Presets.HAND_WRITTEN);
-        return new Catalog(lines, presets.stream().map(Catalog.PresetJson::of).toList());
+        return new Catalog(lines, presets.stream().map(PresetEntryJson::of).toList());
     }
 
     private static String family(String name, String about) {

@@ -90,24 +90,23 @@ final class ReviewCommand extends Command {
     public Integer call() {
         boolean comparesPolicies = policies.wanted(seriesName);
         if (!comparesPolicies) {
-            // reject throws if the user has given one of these options. Its first argument says when they do not apply.
             reject("without --policies", "--pages", "--ratio", "--block", "--ticks", "--seed");
         }
         boolean isTagStorage = seriesName.equals(BlockReservation.NAME);
-        if (isTagStorage) {
-            return reviewTagStorage();
-        }
+        return isTagStorage ? reviewTagStorage() : reviewSeries();
+    }
+
+    /** Answers the reviewers' questions about any series but tag-storage, and returns the exit code. */
+    private int reviewSeries() {
         Review fullReview = Review.named(seriesName);
         if (fullReview == null) {
             List<String> known = Names.seriesNames();
             throw BadInput.unknown("review", seriesName, "one of " + String.join(", ", known), known, "help review");
         }
-        // --posted leaves out the alternative designs.
         Review review = posted ? fullReview.withoutOthers() : fullReview;
         if (out != null) {
             Output.checkWritable(out);
         }
-        // Let Ctrl-C set the flag stop() instead of ending the JVM, so that the answers so far are reported.
         pollsStop();
         ReviewReport report;
         try (ProgressReporter reporter = progressReporter("review")) {

@@ -74,7 +74,6 @@ public final class StepShow {
      */
     public static int serve(Command command, Opening opening) {
         try (StepServer server = StepServer.start(opening)) {
-            // Let Ctrl-C set the flag command.stop() instead of ending the JVM.
             command.pollsStop();
             command.out().println("Open " + server.address() + " in a browser. Ctrl-C stops the server.");
             command.out().flush();

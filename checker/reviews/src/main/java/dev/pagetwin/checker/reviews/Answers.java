@@ -114,8 +114,7 @@ public final class Answers {
                 if (bug != null) {
                     answer = searchForBug(bug);
                 } else {
-                    // A question is either about the series as it was posted, or the known bugs of the series would get
-                    // in its way. In the second case, search review.rest(), a version in which those bugs are fixed.
+                    // A search stops at the first bug. So if a known bug would get in the way, search the fixed series.
                     Design searched = concern.asPosted() ? design : review.rest();
                     answer = searchForAnyFailure(searched, concern.preset());
                 }
@@ -132,7 +131,6 @@ public final class Answers {
      */
     private static @Nullable SeededBug bugToFind(Review review, Concern concern, Design design) {
         SeededBug bug = concern.bug();
-        // review.series() is the series as it was posted, which the bug names already.
         return bug == null || design.equals(review.series()) ? bug : bug.of(design);
     }
 

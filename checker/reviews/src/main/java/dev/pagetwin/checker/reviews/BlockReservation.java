@@ -162,17 +162,39 @@ public final class BlockReservation {
         return List.of(
                 new Question(
                         "Order 6, blocks of 2 pages: how many pages?",
-                        /* start= */ 0,
-                        /* size= */ 1024,
-                        /* block= */ 2,
+                        /* regionStart= */ 0,
+                        /* regionPages= */ 1024,
+                        /* pagesPerBlock= */ 2,
                         /* order= */ 6,
-                        /* first= */ 0),
-                // The arguments are in the same order: start, size, block, order, first.
-                new Question("Order 7, blocks of 2 pages: are they enough?", 0, 1024, 2, 7, 0),
-                new Question("Order 6, blocks of 3 pages, at page 64: are they enough?", 0, 1024, 3, 6, 64),
+                        /* firstPfn= */ 0),
                 new Question(
-                        "Order 5 at page 32, the region starts at page 16: enough?", UNALIGNED_START, 1024, 1, 5, 32),
-                new Question("Order 9, blocks of 2 pages, at the region's end: past it?", 0, 1024, 2, 9, 512));
+                        "Order 7, blocks of 2 pages: are they enough?",
+                        /* regionStart= */ 0,
+                        /* regionPages= */ 1024,
+                        /* pagesPerBlock= */ 2,
+                        /* order= */ 7,
+                        /* firstPfn= */ 0),
+                new Question(
+                        "Order 6, blocks of 3 pages, at page 64: are they enough?",
+                        /* regionStart= */ 0,
+                        /* regionPages= */ 1024,
+                        /* pagesPerBlock= */ 3,
+                        /* order= */ 6,
+                        /* firstPfn= */ 64),
+                new Question(
+                        "Order 5 at page 32, the region starts at page 16: enough?",
+                        /* regionStart= */ UNALIGNED_START,
+                        /* regionPages= */ 1024,
+                        /* pagesPerBlock= */ 1,
+                        /* order= */ 5,
+                        /* firstPfn= */ 32),
+                new Question(
+                        "Order 9, blocks of 2 pages, at the region's end: past it?",
+                        /* regionStart= */ 0,
+                        /* regionPages= */ 1024,
+                        /* pagesPerBlock= */ 2,
+                        /* order= */ 9,
+                        /* firstPfn= */ 512));
     }
 
     /** Results for every order and aligned folio position, with several block sizes. */

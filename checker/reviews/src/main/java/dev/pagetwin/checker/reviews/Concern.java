@@ -25,11 +25,11 @@ public record Concern(
 
     /** A question expected to pass on the series as posted. */
     static Concern posted(String question, String property, String preset) {
-        return new Concern(question, property, preset, null, /* asPosted= */ true);
+        return new Concern(question, property, preset, /* bug= */ null, /* asPosted= */ true);
     }
 
     /** A question expected to pass once the series' known bugs are fixed. */
-    Concern(String question, String property, String preset) {
-        this(question, property, preset, null, /* asPosted= */ false);
+    static Concern passingOnceFixed(String question, String property, String preset) {
+        return new Concern(question, property, preset, /* bug= */ null, /* asPosted= */ false);
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.reviews;
 
+import static dev.pagetwin.checker.reviews.Concern.passingOnceFixed;
 import static dev.pagetwin.checker.reviews.Concern.posted;
 
 import dev.pagetwin.checker.model.bug.SeededBug;
@@ -21,11 +22,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * one of four ways:
  *
  * <ul>
- *   <li>{@code uncovering}: it uncovers a bug that is registered in {@link SeededBugs}, which gives the property and
- *       the preset.
- *   <li>{@code Withheld}: it uncovers a bug whose steps are not in this repository, so a search must find them.
- *   <li>{@code posted}: it is expected to pass on the series as posted.
- *   <li>{@code new Concern}: it is expected to pass once the known bugs of the series are fixed.
+ *   <li>{@code uncovering}: the question uncovers a bug that is registered in {@link SeededBugs}, which gives the
+ *       property and the preset.
+ *   <li>{@link Withheld}: the question uncovers a bug whose steps are not in this repository, so a search must find
+ *       them.
+ *   <li>{@code passingAsPosted}: the question is expected to pass on the series as posted.
+ *   <li>{@code passingOnceFixed}: the question is expected to pass once the known bugs of the series are fixed.
  * </ul>
  *
  * @param name the name on the command line
@@ -83,19 +85,19 @@ public record Review(
                     uncovering("The kernel frees the slot first, as from 5.18 on?", "mte-implicit-slot-freed-first"),
                     uncovering("Tags restored in the swap cache: are they saved again?", "mte-cached-forgets-drop"),
                     uncovering("The tags are restored twice: is it harmless?", "mte-2020-restores-over-newer-tags"),
-                    new Concern("Readahead reads an unmapped page: are tags kept?", "NoLostTags", "tiny-pair"),
-                    new Concern("fork: does the child get the tags?", "ProgramReadsItsTags", "swap+fork@linux-5.10"),
-                    new Concern(
+                    passingOnceFixed("Readahead reads an unmapped page: are tags kept?", "NoLostTags", "tiny-pair"),
+                    passingOnceFixed("fork: does the child get the tags?", "ProgramReadsItsTags", "swap+fork@linux-5.10"),
+                    passingOnceFixed(
                             "The slot is reused: are old saved tags replaced?",
                             "NoStaleTags",
                             "swap+mremap@linux-5.10"),
-                    new Concern("Saving tags fails: are page and PTEs unchanged?", "NoLostTags", "tiny-pair"),
-                    new Concern("The swap entry is zapped: are saved tags freed?", "NoLeakedTagStorage", "tiny-pair"),
-                    new Concern("swapoff maps the page (unuse_pte): tags back?", "ProgramReadsItsTags", "fork+swapoff"),
-                    new Concern("mremap moves the swap entry: do its tags follow?", "NoLostTags", "tiny-mremap"),
-                    new Concern(
+                    passingOnceFixed("Saving tags fails: are page and PTEs unchanged?", "NoLostTags", "tiny-pair"),
+                    passingOnceFixed("The swap entry is zapped: are saved tags freed?", "NoLeakedTagStorage", "tiny-pair"),
+                    passingOnceFixed("swapoff maps the page (unuse_pte): tags back?", "ProgramReadsItsTags", "fork+swapoff"),
+                    passingOnceFixed("mremap moves the swap entry: do its tags follow?", "NoLostTags", "tiny-mremap"),
+                    passingOnceFixed(
                             "The page migrates: do its tags follow?", "NoLostTags", "swap+fork+migration@linux-5.10"),
-                    new Concern("shmem is swapped in without a PTE: tags restored?", "NoLostTags", "swapoff+shmem")));
+                    passingOnceFixed("shmem is swapped in without a PTE: tags restored?", "NoLostTags", "swapoff+shmem")));
 
     /** The arm64 series for contiguous PTE mappings, in its version 2. */
     private static final Review CONTPTE = new Review(
@@ -149,11 +151,11 @@ public record Review(
                             "MADV_FREE of a folio: is only that folio cleaned?",
                             SeededBug.AGREEMENT,
                             "tiny-contpte-dontneed"),
-                    new Concern(
+                    passingOnceFixed(
                             "fork copies part of a block: is the rest unchanged?",
                             "ContpteBlockIsUniform",
                             "contpte+fork"),
-                    new Concern(
+                    passingOnceFixed(
                             "COW replaces a page in a block: is it unfolded?",
                             "ContpteBlockIsOneFolio",
                             "contpte+fork"),

@@ -10,7 +10,6 @@ import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -18,7 +17,6 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.check.Failures;
 import dev.pagetwin.checker.model.check.ImplementationBugs;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -65,42 +63,6 @@ public final class Reports {
     @Option(names = "--html", paramLabel = "DIR", description = "Write an HTML report, starting at DIR/index.html.")
     private @Nullable Path html;
 
-    /**
-     * Forwards progress to the display. Also prints a verdict that is known before the work ends. For example, a search
-     * knows that it has failed while it is still shortening the counterexample. An early verdict goes to stderr, since
-     * stdout may be JSON.
-     */
-    private static final class EarlyVerdictPrinter implements Progress {
-        private final ProgressReporter display;
-        private final PrintWriter err;
-
-        /** Whether an early verdict has been printed. */
-        private boolean hasPrintedVerdict;
-
-        EarlyVerdictPrinter(ProgressReporter display, PrintWriter err) {
-            this.display = display;
-            this.err = err;
-        }
-
-        @Override
-        public void at(String activity, long done, long total) {
-            display.at(activity, done, total);
-        }
-
-        @Override
-        public void line(String text) {
-            display.line(text);
-        }
-
-        @Override
-        public void decided(String verdict) {
-            hasPrintedVerdict = true;
-            display.clear();
-            err.println(Output.oneLine(verdict));
-            err.flush();
-        }
-    }
-
     public boolean json() {
         return json;
     }
@@ -126,12 +88,10 @@ public final class Reports {
             @Nullable Integer threads,
             @Nullable Path out,
             Function<RunContext, RunResult> work) {
-        // Let Ctrl-C set the stop flag instead of ending the JVM.
         command.pollsStop();
         checkWritable(out);
         String name = command.name();
         Baseline knownFailures = baseline == null ? Baseline.NONE : command.readBaseline(baseline);
-        // A baseline is "recording" if its file does not exist yet, so that this run is to write it.
         boolean isNewBaseline = knownFailures.recording();
         if (bisect && isNewBaseline) {
             throw new BadInput("--baseline " + baseline + ": no such file; record it before --bisect");
@@ -152,13 +112,11 @@ public final class Reports {
                     progress,
                     command.stop(),
                     knownFailures,
-                    // The top-level command keeps a list of the errors of files that could not be written.
                     command.root().unwritten()::add);
             RunResult rawResult = runCatchingReferenceBugs(work, context);
-            // Mark the failures that the baseline lists as known.
             result = knownFailures.apply(rawResult);
             // A Ctrl-C after an early verdict does not count as an interruption, since that verdict still stands.
-            wasInterrupted = context.stop().shouldStop() && !progress.hasPrintedVerdict;
+            wasInterrupted = context.stop().shouldStop() && !progress.hasPrintedVerdict();
         } catch (BadInput | Unsupported e) {
             if (!bisect) {
                 throw e;
@@ -176,6 +134,10 @@ public final class Reports {
             recordBaseline(command, result, context);
         }
         print(command, report);
+        return exitCode(command, report);
+    }
+
+    private int exitCode(Command command, RunReport report) {
         int code = report.result().verdict().exitCode();
         // git bisect treats any ordinary nonzero code as a bad commit. So if there is no verdict, or a file could not
         // be written, tell git to skip the commit.
@@ -252,7 +214,7 @@ public final class Reports {
             command.printJson(report.json());
             return;
         }
-        // command.paint() adds the terminal's colours. root() is the top-level command, which has --quiet.
+        // root() is the top-level command, which has --quiet.
         if (command.listsEveryTest()) {
             command.print(report.listing(command.paint(), command.root().quiet()));
         } else if (!command.root().quiet()) {
@@ -260,8 +222,7 @@ public final class Reports {
         }
         Verdict verdict = report.result().verdict();
         String lastLine = Output.oneLine(report.result().lastLine());
-        // conclude wraps a long last line. If the run has a separate report of all its tests, the last line is printed
-        // without wrapping.
+        // A long last line is wrapped, unless the run has a separate report of all its tests.
         if (report.result().hasCompleteReport()) {
             command.out().println(command.paint().verdict(verdict, lastLine));
         } else {

@@ -73,8 +73,7 @@ final class ChosenRun {
      */
     void choose(String line, String page) {
         requireNoFailure();
-        // The selected page of memory, which supplies the defaults for omitted arguments.
-        Surroundings near = Surroundings.of(this, page);
+        Surroundings near = PageSelector.select(this, page);
         if (line.equals(Finish.WORD)) {
             finish();
             return;
@@ -156,9 +155,9 @@ final class ChosenRun {
      * only then.
      */
     ChosenRun ended() {
-        ChosenRun ended = copy();
-        Cleanup.end(ended.run);
-        return ended;
+        ChosenRun copy = copy();
+        Cleanup.end(copy.run);
+        return copy;
     }
 
     private ChosenRun copy() {

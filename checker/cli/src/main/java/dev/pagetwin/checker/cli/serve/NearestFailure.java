@@ -52,11 +52,10 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
         Search search = new Search(moves, near, maxRuns, progress, stop);
         ChosenRun failed = search.from(run);
         if (failed == null) {
-            return new NearestFailure(
-                    /* failed= */ null,
-                    search.howFar() + ", with the " + moves.noun() + "s at "
-                            + near.addresses().stream().map(Va::symbol).collect(Collectors.joining(", "))
-                            + ". Of the runs that leave the specification in one state, only the first went on.");
+            String addresses = near.addresses().stream().map(Va::symbol).collect(Collectors.joining(", "));
+            String message = search.howFar() + ", with the " + moves.noun() + "s at " + addresses
+                    + ". Of the runs that leave the specification in one state, only the first went on.";
+            return new NearestFailure(/* failed= */ null, message);
         }
         return new NearestFailure(
                 failed,
@@ -97,56 +96,58 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
          */
         @Nullable
         ChosenRun from(ChosenRun start) {
+            // The frontier holds the runs that are still to be extended by one move.
             // Start both from the user's run, and from that run with its unfinished calls completed.
-            List<ChosenRun> level = new ArrayList<>();
-            visit(start, level);
+            List<ChosenRun> frontier = new ArrayList<>();
+            visit(start, frontier);
             ChosenRun settled = start.withCallsFinished();
-            visit(settled, level);
+            visit(settled, frontier);
             // Runs that stop in the middle of a move. One more move from there makes a race.
             List<ChosenRun> suspendedRuns = new ArrayList<>(prefixesBetween(start, settled));
-            for (int depth = 1; !level.isEmpty() && !isOver(); depth++) {
-                List<ChosenRun> next = new ArrayList<>();
-                for (ChosenRun before : level) {
-                    for (ChosenRun after : expand(before, next)) {
+            for (int depth = 1; !frontier.isEmpty() && !isOver(); depth++) {
+                List<ChosenRun> nextFrontier = new ArrayList<>();
+                for (ChosenRun before : frontier) {
+                    for (ChosenRun after : expand(before, nextFrontier)) {
                         if (depth == 1) {
                             suspendedRuns.addAll(prefixesBetween(before, after));
                         }
                     }
                 }
-                reportSearched("within " + Phrases.count(depth, moves.noun())
-                        + (depth > RACE_DEPTH ? ", nor in a race of two" : ""));
+                String withoutRaces = "within " + Phrases.count(depth, moves.noun());
+                String withRaces = withoutRaces + ", nor in a race of two";
+                reportSearched(depth > RACE_DEPTH ? withRaces : withoutRaces);
                 if (depth == RACE_DEPTH) {
                     // A race is not extended further, so the runs that it reaches go into a list that is dropped.
                     suspendedRuns.forEach(suspended -> expand(suspended, new ArrayList<>()));
-                    reportSearched("within " + Phrases.count(depth, moves.noun()) + ", nor in a race of two");
+                    reportSearched(withRaces);
                 }
-                level = next;
+                frontier = nextFrontier;
             }
             return failed;
         }
 
         /**
-         * Extends a run by each move. The runs that reach a new state are added to {@code level}, and also returned.
+         * Extends a run by each move. Adds the runs that reach a new state to {@code frontier}, and also returns them.
          */
-        private List<ChosenRun> expand(ChosenRun before, List<ChosenRun> level) {
+        private List<ChosenRun> expand(ChosenRun before, List<ChosenRun> frontier) {
             if (isOver()) {
                 return List.of();
             }
-            int firstNew = level.size();
+            int firstNew = frontier.size();
             // Many moves take the same steps, so each list of steps is tried only once. An impossible move has an empty
             // list of steps. The set starts with the empty list, so that impossible moves are skipped.
             Set<List<Op>> tried = new HashSet<>(Set.of(List.of()));
             // A failure does not end this loop, since a later move may fail in fewer steps.
             for (Moves.Move move : moves.searched(near.in(before.machine()))) {
                 if (!isOutOfBudget() && tried.add(before.stepsOf(move))) {
-                    visit(before.then(move), level);
+                    visit(before.then(move), frontier);
                 }
             }
-            return level.subList(firstNew, level.size());
+            return frontier.subList(firstNew, frontier.size());
         }
 
-        /** Checks a run for a failure, without and with the cleanup. Adds it to {@code level} if its state is new. */
-        private void visit(ChosenRun run, List<ChosenRun> level) {
+        /** Checks a run, without and with the cleanup, and adds it to {@code frontier} if its state is new. */
+        private void visit(ChosenRun run, List<ChosenRun> frontier) {
             runs++;
             if (!run.fitsOnPage()) {
                 return;
@@ -157,7 +158,7 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
             }
             keepIfShortestFailure(run.ended());
             if (seenStates.add(run.machine())) {
-                level.add(run);
+                frontier.add(run);
             }
         }
 

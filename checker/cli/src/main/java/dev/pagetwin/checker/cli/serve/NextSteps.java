@@ -90,7 +90,7 @@ final class NextSteps {
             next.group(process(mm));
             next.addMoves(moves.offered(mm, near), mm, machine);
         }
-        for (Op op : near.steps()) {
+        for (Op op : new NearbySteps(near).list()) {
             // A move and a step may have the same name. The line for the step then starts with the step number.
             boolean isAmbiguous = next.moveNames.contains(Ops.kindOf(op).name());
             String numberPrefix = isAmbiguous ? run.ops().size() + 1 + " " : "";

@@ -86,7 +86,7 @@ final class StepMoves implements Moves {
     @Override
     public List<Move> searched(Surroundings near) {
         List<Move> moves = new ArrayList<>();
-        for (Op op : near.steps()) {
+        for (Op op : new NearbySteps(near).list()) {
             if (op.guard(near.machine()) == null) {
                 moves.add(new CompletedStep(op));
             }

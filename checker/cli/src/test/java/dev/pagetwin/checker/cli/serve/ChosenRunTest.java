@@ -46,7 +46,7 @@ class ChosenRunTest {
     }
 
     private static NearestFailure search(ChosenRun run, long entries) {
-        return NearestFailure.search(run, Surroundings.of(run, ""), entries, progress -> {}, Stop.NEVER);
+        return NearestFailure.search(run, PageSelector.select(run, ""), entries, progress -> {}, Stop.NEVER);
     }
 
     @Test
@@ -55,7 +55,7 @@ class ChosenRunTest {
             "mmap mte=yes", "fault", "reclaim.add-to-swap", "reclaim.unmap", "finish", "fork", "finish", "munmap mm=B"
         };
         ChosenRun run = open(null, start);
-        NextSteps next = NextSteps.of(run, Surroundings.of(run, ""));
+        NextSteps next = NextSteps.of(run, PageSelector.select(run, ""));
         assertThat(next.groups())
                 .extracting(NextSteps.Group::actor)
                 .contains("swapoff and the swap cache", "Process A", "Process B");
@@ -136,7 +136,7 @@ class ChosenRunTest {
     @CsvSource({"set-keeps-cont, A v2", "unuse-forgets-restore, A v0"})
     void theLivePageOfAFailureOpensOnItsPageAndSaysWhy(String bug, String page) {
         ChosenRun run = before(bug, 0);
-        assertThat(Surroundings.of(run, "").name()).isEqualTo(page);
+        assertThat(PageSelector.select(run, "").name()).isEqualTo(page);
         assertThat(ServedPages.page(run, ""))
                 .contains(">FAIL</b>", "<b>Why:</b>", "Breaks <b>")
                 .doesNotContain("matches the specification");
@@ -173,7 +173,7 @@ class ChosenRunTest {
         ChosenRun run = before("restore-deferred-to-set-pte", 5);
         List<String> progress = new ArrayList<>();
         NearestFailure nearest = NearestFailure.search(
-                run, Surroundings.of(run, ""), NearestFailure.MOST_ENTRIES, progress::add, Stop.NEVER);
+                run, PageSelector.select(run, ""), NearestFailure.MOST_ENTRIES, progress::add, Stop.NEVER);
         assertThat(nearest.failed()).isNotNull();
         assertThat(progress).last().asString().contains("No failure within 2 steps:");
     }

@@ -61,14 +61,14 @@ public final class LivePage {
     }
 
     private NextSteps next() {
-        return NextSteps.of(run, Surroundings.of(run, ""));
+        return NextSteps.of(run, PageSelector.select(run, ""));
     }
 
     /** The progress of "Search from here", and then its result. */
     public List<String> search() {
         List<String> messages = new ArrayList<>();
         NearestFailure nearest = NearestFailure.search(
-                run, Surroundings.of(run, ""), NearestFailure.MOST_ENTRIES, messages::add, Stop.NEVER);
+                run, PageSelector.select(run, ""), NearestFailure.MOST_ENTRIES, messages::add, Stop.NEVER);
         messages.add(nearest.message());
         return messages;
     }

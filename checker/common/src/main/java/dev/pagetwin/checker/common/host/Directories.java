@@ -14,6 +14,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -228,12 +229,14 @@ public final class Directories {
      * @throws UncheckedIOException if listing a directory fails partway
      */
     public static long size(Path directory) {
-        long[] total = {0};
+        AtomicLong totalBytes = new AtomicLong();
         try {
             Files.walkFileTree(directory, new SimpleFileVisitor<>() {
                 @Override
                 public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                    total[0] += attributes.isRegularFile() ? attributes.size() : 0;
+                    if (attributes.isRegularFile()) {
+                        totalBytes.addAndGet(attributes.size());
+                    }
                     return FileVisitResult.CONTINUE;
                 }
 
@@ -245,7 +248,7 @@ public final class Directories {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return total[0];
+        return totalBytes.get();
     }
 
     /** Formats a size in MB. */

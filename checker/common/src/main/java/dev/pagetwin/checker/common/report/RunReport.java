@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -50,7 +49,19 @@ public record RunReport(String command, RunResult result) {
      * </ol>
      */
     public List<String> summary(Colours colours) {
-        List<List<String>> paragraphs = new ArrayList<>();
+        List<String> lines = new ArrayList<>();
+        addNewFailures(lines, colours);
+        if (result.verdict() == Verdict.INCONCLUSIVE) {
+            result.tests().stream()
+                    .filter(test -> test.isInconclusive() && !test.detail().isEmpty())
+                    .limit(FAILURES_SHOWN)
+                    .forEach(test -> addParagraph(lines, lines(test, colours)));
+        }
+        addParagraph(lines, result.summary());
+        return List.copyOf(lines);
+    }
+
+    private void addNewFailures(List<String> lines, Colours colours) {
         int withoutCounterexample = 0;
         for (TestResult test : result.tests()) {
             if (!test.isNewFailure()) {
@@ -61,26 +72,22 @@ public record RunReport(String command, RunResult result) {
                 withoutCounterexample++;
             }
             if (hasCounterexample || withoutCounterexample <= FAILURES_SHOWN) {
-                paragraphs.add(lines(test, colours));
+                addParagraph(lines, lines(test, colours));
             }
         }
-        if (withoutCounterexample > FAILURES_SHOWN) {
-            paragraphs.add(List.of("and " + (withoutCounterexample - FAILURES_SHOWN)
-                    + (result.hasCompleteReport()
-                            ? " more in the complete report"
-                            : " more; --json lists every failure")));
+        int omitted = withoutCounterexample - FAILURES_SHOWN;
+        if (omitted > 0) {
+            String whereToLook = result.hasCompleteReport() ? " in the complete report" : "; --json lists every failure";
+            addParagraph(lines, List.of("and " + omitted + " more" + whereToLook));
         }
-        result.tests().stream()
-                .filter(test -> result.verdict() == Verdict.INCONCLUSIVE && test.verdict() == Verdict.INCONCLUSIVE)
-                .filter(test -> !test.detail().isEmpty())
-                .limit(FAILURES_SHOWN)
-                .forEach(test -> paragraphs.add(lines(test, colours)));
-        paragraphs.add(result.summary());
-        return paragraphs.stream()
-                .filter(paragraph -> !paragraph.isEmpty())
-                // A blank line follows each paragraph.
-                .flatMap(paragraph -> Stream.concat(paragraph.stream(), Stream.of("")))
-                .toList();
+    }
+
+    /** Appends a paragraph and a blank line, unless the paragraph is empty. */
+    private static void addParagraph(List<String> lines, List<String> paragraph) {
+        if (!paragraph.isEmpty()) {
+            lines.addAll(paragraph);
+            lines.add("");
+        }
     }
 
     /** One test with its details. */

@@ -79,7 +79,6 @@ class FaultHandler {
         Machine m = twin.machine();
         Pfn page = m.mm(mm).presentAt(va).page();
         if (m.hasStorage(page)) {
-            // must() takes a step that has to succeed. step() takes a step that may fail, and returns its result.
             twin.must(new Storage.Map(mm, va));
             return End.MAPPED;
         }
@@ -108,7 +107,6 @@ class FaultHandler {
         }
         for (Pfn frame : twin.machine().frames(call.next())) {
             if (!twin.machine().free(frame)) {
-                // Migrate the data page out of the block.
                 leave(frame);
             }
         }

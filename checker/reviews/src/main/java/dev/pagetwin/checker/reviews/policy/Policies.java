@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.reviews.policy;
 
+import static dev.pagetwin.checker.reviews.policy.PolicyMemory.ANY_FRAME;
+
+import dev.pagetwin.checker.reviews.policy.PolicyMemory.FrameFilter;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Tuning.Claim;
 import dev.pagetwin.spec.id.PfnNo;
@@ -12,11 +15,9 @@ import java.util.function.Supplier;
  * itself, and must be migrated away when its <em>block</em> of tag storage is needed for tags. The policies differ in
  * which free list holds the tag storage, and in when an allocation takes from it.
  *
- * <p>The base class {@link Policy} has three free lists: {@code ordinary()}, {@code cma()} for the contiguous memory
- * allocator's area, and {@code storage()}. If {@code keepsSeparate()} is false, tag storage is on the CMA list instead
- * of its own. {@code choose} picks the frame for a new page, and {@code target} picks the destination of a migration.
- * {@code firstFree(filter, lists)} returns the first available frame that passes the filter, or a choice that is
- * {@code refused()}. A frame {@code isReady} if a page in it can be tagged without migrating anything.
+ * <p>A {@link Policy} chooses from the three free lists of its {@link PolicyMemory}: ordinary memory, CMA (the
+ * contiguous memory allocator's area) and tag storage. A policy without a separate list for tag storage keeps those
+ * frames on the CMA list.
  */
 final class Policies {
     /** Policy factories. Each model instance needs its own policy. */
@@ -28,12 +29,12 @@ final class Policies {
             () -> new InCma("cma-separate", "CMA, and no tagged page in any CMA") {
                 @Override
                 public Choice choose(boolean tagged) {
-                    return tagged ? firstFree(ANY_FRAME, ordinary()) : super.choose(/* tagged= */ false);
+                    return tagged ? memory().firstFree(ANY_FRAME, memory().ordinary()) : super.choose(/* tagged= */ false);
                 }
 
                 @Override
                 protected FreeList[] taggable() {
-                    return new FreeList[] {ordinary()};
+                    return new FreeList[] {memory().ordinary()};
                 }
             },
             () -> new InCma("cma-shared", "CMA, with separate free lists of ordinary CMA for tagged pages"),
@@ -82,30 +83,37 @@ final class Policies {
          * is entirely free, and after that comes a block that needs no migration. The last resort is any frame.
          */
         private Choice chooseTagged(FrameFilter filter) {
-            Choice choice = firstFree(frame -> filter.fits(frame) && holdsTags(blockOf(frame)), ordinary(), cma());
+            PolicyMemory memory = memory();
+            FreeList[] lists = {memory.ordinary(), memory.cma()};
+            Choice choice =
+                    memory.firstFree(frame -> filter.fits(frame) && memory.holdsTags(memory.blockOf(frame)), lists);
             if (choice.refused()) {
-                choice = firstFree(frame -> filter.fits(frame) && isEntirelyFree(blockOf(frame)), ordinary(), cma());
+                choice = memory.firstFree(frame -> filter.fits(frame) && isEntirelyFree(memory.blockOf(frame)), lists);
             }
             if (choice.refused()) {
-                choice = firstFree(frame -> filter.fits(frame) && isReady(frame), ordinary(), cma());
+                choice = memory.firstFree(frame -> filter.fits(frame) && memory.isReady(frame), lists);
             }
-            return choice.refused() ? firstFree(filter, ordinary(), cma()) : choice;
+            return choice.refused() ? memory.firstFree(filter, lists) : choice;
         }
 
         /** Prefers a frame whose block is already in use for untagged pages only. */
         private Choice chooseUntagged() {
-            FreeList[] lists = {storage(), ordinary(), cma()};
-            Choice partlyUsed =
-                    firstFree(frame -> !holdsTags(blockOf(frame)) && !isEntirelyFree(blockOf(frame)), lists);
+            FreeList[] lists = {memory().storage(), memory().ordinary(), memory().cma()};
+            Choice partlyUsed = memory().firstFree(this::isInBlockOfUntaggedPages, lists);
             // Otherwise take any frame. Tag storage is tried first. Its available frames all belong to entirely free
             // blocks, or the search above would have found them.
-            return partlyUsed.refused() ? firstFree(ANY_FRAME, lists) : partlyUsed;
+            return partlyUsed.refused() ? memory().firstFree(ANY_FRAME, lists) : partlyUsed;
+        }
+
+        private boolean isInBlockOfUntaggedPages(@PfnNo int frame) {
+            @PfnNo int block = memory().blockOf(frame);
+            return !memory().holdsTags(block) && !isEntirelyFree(block);
         }
 
         /** Whether the block's own frames and all data frames that it covers are free. */
         private boolean isEntirelyFree(@PfnNo int block) {
-            for (int i = 0; i < frames(); i++) {
-                if (blockOf(Ids.pfn(i)) == block && !isFree(Ids.pfn(i))) {
+            for (int i = 0; i < memory().frames(); i++) {
+                if (memory().blockOf(Ids.pfn(i)) == block && !memory().isFree(Ids.pfn(i))) {
                     return false;
                 }
             }
@@ -114,7 +122,7 @@ final class Policies {
 
         @Override
         public Choice target(boolean tagged) {
-            Choice ready = tagged ? chooseTagged(this::isReady) : Choice.REFUSED;
+            Choice ready = tagged ? chooseTagged(memory()::isReady) : Choice.REFUSED;
             return ready.refused() ? super.target(tagged) : ready;
         }
     }
@@ -132,8 +140,8 @@ final class Policies {
 
         @Override
         public Choice choose(boolean tagged) {
-            Choice outsideStorage = firstFree(ANY_FRAME, ordinaryAndCma());
-            return outsideStorage.refused() && !tagged ? firstFree(ANY_FRAME, storage()) : outsideStorage;
+            Choice outsideStorage = memory().firstFree(ANY_FRAME, memory().ordinaryAndCma());
+            return outsideStorage.refused() && !tagged ? memory().firstFree(ANY_FRAME, memory().storage()) : outsideStorage;
         }
     }
 
@@ -148,7 +156,7 @@ final class Policies {
 
         @Override
         public Choice choose(boolean tagged) {
-            Choice zone = tagged ? Choice.REFUSED : firstFree(ANY_FRAME, storage());
+            Choice zone = tagged ? Choice.REFUSED : memory().firstFree(ANY_FRAME, memory().storage());
             return zone.refused() ? super.choose(tagged) : zone;
         }
     }
@@ -187,7 +195,7 @@ final class Policies {
 
         @Override
         public Choice choose(boolean tagged) {
-            return firstFree(frame -> !tagged || !isStorage(frame), ordinaryAndCma());
+            return memory().firstFree(frame -> !tagged || !memory().isStorage(frame), memory().ordinaryAndCma());
         }
     }
 
@@ -208,12 +216,12 @@ final class Policies {
         /** Moves frames from the head of each list to its tail, until the head is a frame that can be tagged. */
         private Choice rotateToTaggableFrame() {
             int framesScanned = 0;
-            for (FreeList list : ordinaryAndCma()) {
+            for (FreeList list : memory().ordinaryAndCma()) {
                 for (int left = list.size(); left > 0; left--) {
                     @PfnNo int frame = Ids.pfn(list.at(0));
-                    boolean canAllocate = isAvailable(frame);
+                    boolean canAllocate = memory().isAvailable(frame);
                     framesScanned += canAllocate ? 1 : 0;
-                    if (canAllocate && !isStorage(frame)) {
+                    if (canAllocate && !memory().isStorage(frame)) {
                         return new Choice(frame, framesScanned);
                     }
                     list.remove(frame);

@@ -1,15 +1,12 @@
 package dev.pagetwin.checker.reviews.report;
 
 import dev.pagetwin.checker.common.report.Colours;
-import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
-import dev.pagetwin.checker.reviews.BlockReservation;
 import dev.pagetwin.checker.reviews.policy.PolicyComparison;
 import dev.pagetwin.checker.reviews.policy.PolicyMeasurement;
 import dev.pagetwin.checker.reviews.policy.Size;
@@ -18,12 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The text and JSON of a {@link PolicyComparison}, which runs each page allocation policy for dynamic tag storage on
  * each workload. The text has an introduction, one table for each workload with a row for each policy, a legend and a
- * summary line. {@link PolicyMeasurement} explains the figures. A run <em>holds</em> if the implementation has matched
+ * summary line. {@link PolicyMeasurement} explains the figures. A run passes if the implementation has matched
  * the specification throughout; the figures of other runs are not shown.
  *
  * <p>With <em>dynamic tag storage</em>, the memory for MTE tags may hold data pages while no tags need it. A
@@ -51,7 +47,7 @@ public record PoliciesReport(PolicyComparison comparison) {
         Wrap.words("", workload.text() + ": " + workload.description())
                 .forEach(line -> lines.add(colours.strong(line)));
         lines.addAll(table(workload).lines(colours));
-        // The table leaves out the runs that do not hold, so say below it why each has failed.
+        // The table leaves out the runs that do not pass, so say below it why each has failed.
         comparison.rows(workload).stream()
                 .filter(row -> !row.holds())
                 .forEach(row -> lines.addAll(Wrap.words("", row.policy() + ": " + verdictText(row))));
@@ -78,7 +74,7 @@ public record PoliciesReport(PolicyComparison comparison) {
                     + "at. tries: the most tries to claim one block in one fault; - is none. waits: faults that found "
                     + "no tag storage for a page; those that ended in a signal.";
 
-    private String modelDescription() {
+    String modelDescription() {
         Size size = comparison.size();
         return String.format(
                 Locale.ROOT,
@@ -131,8 +127,7 @@ public record PoliciesReport(PolicyComparison comparison) {
         return String.format(Locale.ROOT, "%.1f%%", 100 * share);
     }
 
-    private static String verdictText(PolicyMeasurement row) {
-        // wrong() is the run's first difference from the specification, and at() is the step that shows it.
+    static String verdictText(PolicyMeasurement row) {
         Divergence divergence = row.wrong();
         return divergence == null ? "PASS" : divergence.summary() + ", at " + row.at();
     }
@@ -157,98 +152,6 @@ public record PoliciesReport(PolicyComparison comparison) {
 
     /** The report as JSON. */
     public Record json() {
-        return new Document(
-                "review",
-                BlockReservation.NAME,
-                verdict().name().toLowerCase(Locale.ROOT),
-                comparison.seed(),
-                SizeJson.of(comparison.size()),
-                modelDescription(),
-                comparison.steps(),
-                comparison.rows().stream().map(RowJson::of).toList());
-    }
-
-    // ---- The JSON document. The names of the components are its keys. @Json.Inline puts the entries of a component
-    // directly into the enclosing object.
-
-    private record Document(
-            String command,
-            String review,
-            String verdict,
-            long seed,
-            SizeJson size,
-            String model,
-            long steps,
-            List<RowJson> rows) {}
-
-    private record SizeJson(int pages, int tagPages, int ratio, int block, int programs, int ticks) {
-        static SizeJson of(Size size) {
-            return new SizeJson(size.pages(), size.tagPages(), size.ratio(), size.block(), Size.PROGRAMS, size.ticks());
-        }
-    }
-
-    private record RowJson(
-            String workload,
-            String policy,
-            String how,
-            long steps,
-            String answer,
-            @Nullable String divergence,
-            @Json.Inline @Nullable MetricsJson metrics) {
-        static RowJson of(PolicyMeasurement row) {
-            boolean foundBug = !row.holds();
-            Verdict verdict = ModelVerdicts.judge(new Reviewed(foundBug, /* complete= */ true))
-                    .verdict();
-            return new RowJson(
-                    row.workload().text(),
-                    row.policy(),
-                    row.description(),
-                    row.steps(),
-                    verdict.name(),
-                    row.holds() ? null : verdictText(row),
-                    row.holds() ? MetricsJson.of(row) : null);
-        }
-    }
-
-    /**
-     * The figures of {@link #COLUMN_LEGEND}. In addition, {@code data} is the share of tag storage that holds data, and
-     * {@code tagged} counts the pages that became tagged. {@code moved} is a total here. "Asked" counts allocations,
-     * and "refused" counts the allocations that failed.
-     */
-    private record MetricsJson(
-            double idle,
-            double kept,
-            double data,
-            long moved,
-            long tagged,
-            long askedTagged,
-            long refusedTagged,
-            long askedData,
-            long refusedData,
-            long looked,
-            long tries,
-            long waits,
-            long signals) {
-        static MetricsJson of(PolicyMeasurement row) {
-            return new MetricsJson(
-                    rounded(row.idle()),
-                    rounded(row.kept()),
-                    rounded(row.data()),
-                    row.moved(),
-                    row.tagged(),
-                    row.askedTagged(),
-                    row.refusedTagged(),
-                    row.askedData(),
-                    row.refusedData(),
-                    row.looked(),
-                    row.tries(),
-                    row.waits(),
-                    row.signals());
-        }
-    }
-
-    /** Rounds to four decimal places. */
-    private static double rounded(double share) {
-        return Math.round(share * 10_000) / 10_000.0;
+        return PoliciesJson.document(this);
     }
 }

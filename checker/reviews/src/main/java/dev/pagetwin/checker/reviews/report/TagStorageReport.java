@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.reviews.report;
 
 import dev.pagetwin.checker.common.report.Colours;
-import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -15,12 +14,8 @@ import dev.pagetwin.checker.reviews.BlockReservation.Reserved;
 import dev.pagetwin.checker.reviews.BlockReservation.Row;
 import dev.pagetwin.checker.reviews.CopyRace;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.stream.Collectors;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The text and JSON of the review of a Linux patch series, dynamic tag storage, which lets the memory for MTE tags hold
@@ -113,7 +108,6 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
             List<Object> cells = new ArrayList<>(List.of(question.question(), question.needed()));
             for (Formula formula : BlockReservation.FORMULAS) {
                 Reserved reserved = question.reserved(formula);
-                // The pages that the formula reserves past the end of the region.
                 int beyond = question.beyond(formula);
                 String pastEndNote = beyond == 0 ? "" : ", " + beyond + " past the end";
                 int pagesPerBlock = question.block();
@@ -135,8 +129,6 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
                 i++;
             }
             int lastOrder = grid.get(i).order();
-            // start() is how far the region starts past an aligned address. everywhere() means that the row holds
-            // wherever the allocation lies. Otherwise the row lists the first tag pages for which it holds.
             List<Object> cells = new ArrayList<>(List.of(
                     row.start() == 0 ? "aligned" : row.start() + " pages on",
                     row.block(),
@@ -186,13 +178,17 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
      */
     private static String reservationText(Reserved reserved, int blockSize, String pastEndNote) {
         String number = String.valueOf(reserved.blocks() * blockSize);
-        String missing = reserved.missing() == 0 ? "" : "-" + reserved.missing() * blockSize;
-        String surplus = reserved.surplus() == 0 ? "" : "+" + reserved.surplus() * blockSize;
-        String between = missing.isEmpty() || surplus.isEmpty() ? "" : ",";
         if (reserved.right()) {
             return number + pastEndNote;
         }
-        return number + " (" + missing + between + surplus + pastEndNote + ")";
+        List<String> errors = new ArrayList<>();
+        if (reserved.missing() != 0) {
+            errors.add("-" + reserved.missing() * blockSize);
+        }
+        if (reserved.surplus() != 0) {
+            errors.add("+" + reserved.surplus() * blockSize);
+        }
+        return number + " (" + String.join(",", errors) + pastEndNote + ")";
     }
 
     /** The summary line. */
@@ -217,86 +213,6 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
 
     /** The report as JSON. */
     public Record json() {
-        return new Document(
-                "review",
-                BlockReservation.NAME,
-                verdict().name().toLowerCase(Locale.ROOT),
-                questions.stream().map(QuestionJson::of).toList(),
-                grid.stream().map(RowJson::of).toList(),
-                race.stream()
-                        .map(row -> new RaceJson(row.handling(), ReviewReport.AnswerJson.of(row.answer())))
-                        .toList());
-    }
-
-    // ---- The JSON document. The names of the components are its keys. @Json.Inline puts the entries of a component
-    // directly into the enclosing object.
-
-    private record RaceJson(String copy, @Json.Inline ReviewReport.AnswerJson answer) {}
-
-    private record Document(
-            String command,
-            String review,
-            String verdict,
-            List<QuestionJson> questions,
-            List<RowJson> grid,
-            List<RaceJson> race) {}
-
-    private record QuestionJson(
-            String question,
-            int start,
-            int block,
-            int order,
-            int first,
-            int needed,
-            @Json.Inline Map<String, ReservedJson> formulas) {
-        static QuestionJson of(Question question) {
-            Map<String, ReservedJson> formulas = new LinkedHashMap<>();
-            for (Formula formula : BlockReservation.FORMULAS) {
-                formulas.put(
-                        formula.name(),
-                        ReservedJson.of(question.reserved(formula), question.block(), question.beyond(formula)));
-            }
-            return new QuestionJson(
-                    question.question(),
-                    question.start(),
-                    question.block(),
-                    question.order(),
-                    question.first(),
-                    question.needed(),
-                    formulas);
-        }
-    }
-
-    private record RowJson(
-            int start,
-            int block,
-            int order,
-            List<Integer> tagPages,
-            int needed,
-            @Json.Inline Map<String, ReservedJson> formulas) {
-        static RowJson of(Row row) {
-            Map<String, ReservedJson> formulas = new LinkedHashMap<>();
-            for (int i = 0; i < row.reserved().size(); i++) {
-                formulas.put(
-                        BlockReservation.FORMULAS.get(i).name(),
-                        ReservedJson.of(row.reserved().get(i), /* scale= */ 1, /* beyond= */ null));
-            }
-            return new RowJson(row.start(), row.block(), row.order(), row.tagPages(), row.needed(), formulas);
-        }
-    }
-
-    /**
-     * One formula's reservation, in pages for a question and in blocks for the grid. {@code beyond} is the number of
-     * pages past the region's end, for a question only.
-     */
-    private record ReservedJson(
-            int reserved,
-            int missing,
-            int surplus,
-            @Json.OmitNull @Nullable Integer beyond) {
-        static ReservedJson of(Reserved reserved, int scale, @Nullable Integer beyond) {
-            return new ReservedJson(
-                    reserved.blocks() * scale, reserved.missing() * scale, reserved.surplus() * scale, beyond);
-        }
+        return TagStorageJson.document(this);
     }
 }

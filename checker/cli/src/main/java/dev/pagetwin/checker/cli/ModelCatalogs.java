@@ -1,0 +1,138 @@
+package dev.pagetwin.checker.cli;
+
+import dev.pagetwin.checker.cli.Catalog.Property;
+import dev.pagetwin.checker.cli.site.OpHelp;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.CexPrinter;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Builds the lists that {@code pagetwin list} prints: designs, presets, seeded bugs, invariants and operations. A
+ * design is an implementation that can be tested, a preset is a named size of the model, and a seeded bug is a
+ * deliberate mistake that the checker must catch. The components of the records named {@code ...Json} are JSON keys.
+ */
+final class ModelCatalogs {
+    private ModelCatalogs() {}
+
+    static Catalog designs() {
+        return Catalog.of(Designs.ALL, design -> List.of(design.name(), Designs.descriptionOf(design)), DesignJson::of);
+    }
+
+    static Catalog presets(List<Preset> presets) {
+        return Catalog.of(presets, ModelCatalogs::describePreset, PresetEntryJson::of);
+    }
+
+    /**
+     * Describes a preset: its name as the heading, then its purpose, its sizes and kernel settings, and its enabled and
+     * disabled operations.
+     */
+    private static List<String> describePreset(Preset preset) {
+        List<String> disabled = PresetEntryJson.disabledOperations(preset);
+        return List.of(
+                preset.name(),
+                preset.theme(),
+                CexPrinter.formatBounds(preset.bounds()) + " "
+                        + CexPrinter.formatProfile(preset.bounds().profile()),
+                "enabled: " + String.join(", ", preset.operations()),
+                "disabled: " + (disabled.isEmpty() ? "none" : String.join(", ", disabled)));
+    }
+
+    static Catalog bugs() {
+        return Catalog.of(SeededBugs.ALL, ModelCatalogs::describeBug, BugJson::of);
+    }
+
+    /**
+     * Describes a seeded bug: its id as the heading, then the mistake, its impact, the property that it breaks, the
+     * preset in which it shows, and its origin.
+     */
+    private static List<String> describeBug(SeededBug bug) {
+        // shortest() is the length of the shortest counterexample, or 0 if the bug has none.
+        String counterexample = bug.shortest() == 0 ? "no counterexample" : bug.shortest() + " steps";
+        return List.of(
+                bug.id(),
+                bug.title(),
+                "impact: " + bug.harm(),
+                "breaks " + bug.property() + ", in " + bug.preset() + ", " + counterexample + "; " + bug.origin());
+    }
+
+    static Catalog invariants() {
+        return Catalog.of(Property.all(), Property::lines, Property::json);
+    }
+
+    /**
+     * Lists the operations that have {@code word} in their name. The bounds are the sizes of the model, and determine
+     * which values are shown for each argument.
+     *
+     * @throws BadInput if no operation has the word in its name
+     */
+    static Catalog ops(Bounds bounds, String word) {
+        List<OpKind> kinds =
+                Ops.KINDS.stream().filter(kind -> kind.name().contains(word)).toList();
+        if (kinds.isEmpty()) {
+            throw new BadInput("list ops: found '" + word + "', expected a part of an operation's name");
+        }
+        return Catalog.of(kinds, kind -> OpHelp.lines(kind, bounds), kind -> OperationJson.of(kind, bounds));
+    }
+
+    private record DesignJson(String name, String sentence) {
+        static DesignJson of(Design design) {
+            return new DesignJson(design.name(), Designs.descriptionOf(design));
+        }
+    }
+
+    /**
+     * A seeded bug in JSON.
+     *
+     * @param breaks the property that the bug violates
+     * @param shortest the number of steps in its shortest counterexample, or 0 if it has none
+     */
+    private record BugJson(
+            String id,
+            String category,
+            String sentence,
+            String harm,
+            String origin,
+            String breaks,
+            String preset,
+            int shortest) {
+        static BugJson of(SeededBug bug) {
+            return new BugJson(
+                    bug.id(),
+                    bug.category(),
+                    bug.title(),
+                    bug.harm(),
+                    bug.origin(),
+                    bug.property(),
+                    bug.preset(),
+                    bug.shortest());
+        }
+    }
+
+    /**
+     * An operation in JSON.
+     *
+     * @param by who performs the operation
+     * @param inAll the number of different combinations of its arguments, within the sizes of the model
+     * @param arguments the number of values that each argument can have
+     */
+    private record OperationJson(String name, String meaning, String by, long inAll, Map<String, Integer> arguments) {
+        static OperationJson of(OpKind kind, Bounds bounds) {
+            Map<String, Integer> arguments = new LinkedHashMap<>();
+            kind.args()
+                    .forEach(arg -> arguments.put(arg.name(), arg.domain(bounds).size()));
+            return new OperationJson(
+                    kind.name(), OpHelp.meaning(kind), Output.lower(kind.actor()), kind.count(bounds), arguments);
+        }
+    }
+}

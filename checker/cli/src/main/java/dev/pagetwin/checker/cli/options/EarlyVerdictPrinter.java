@@ -1,0 +1,45 @@
+package dev.pagetwin.checker.cli.options;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.Progress;
+import java.io.PrintWriter;
+
+/**
+ * Forwards progress to the display. Also prints a verdict that is known before the work ends. For example, a search
+ * knows that it has failed while it is still shortening the counterexample. An early verdict goes to stderr, since
+ * stdout may be JSON.
+ */
+final class EarlyVerdictPrinter implements Progress {
+    private final ProgressReporter display;
+    private final PrintWriter err;
+
+    private boolean hasPrintedVerdict;
+
+    EarlyVerdictPrinter(ProgressReporter display, PrintWriter err) {
+        this.display = display;
+        this.err = err;
+    }
+
+    @Override
+    public void at(String activity, long done, long total) {
+        display.at(activity, done, total);
+    }
+
+    @Override
+    public void line(String text) {
+        display.line(text);
+    }
+
+    @Override
+    public void decided(String verdict) {
+        hasPrintedVerdict = true;
+        display.clear();
+        err.println(Output.oneLine(verdict));
+        err.flush();
+    }
+
+    /** Whether an early verdict has been printed. {@link Reports} then ignores a later Ctrl-C. */
+    boolean hasPrintedVerdict() {
+        return hasPrintedVerdict;
+    }
+}

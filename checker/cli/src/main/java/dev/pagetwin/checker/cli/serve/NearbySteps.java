@@ -1,0 +1,209 @@
+package dev.pagetwin.checker.cli.serve;
+
+import dev.pagetwin.checker.model.report.diagram.PagePlace;
+import dev.pagetwin.checker.model.script.steps.StepCandidates;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Lists the steps that act on the selected page of memory or near it, for the browser's menu ({@link NextSteps}) and
+ * for its search ({@link StepMoves}). A step is one atomic kernel operation with its arguments.
+ *
+ * <p>The modelled machine has far too many possible steps to offer or to search them all, and most are alike: one free
+ * page frame is as good as the next. So this class picks a few values for each kind of argument: the selected address
+ * and its neighbours, the frames and swap slots behind them, and some free frames and slots. {@link #list} combines
+ * these values into steps.
+ */
+final class NearbySteps {
+    /** If the machine has at most this many folios, all of them count as near. */
+    private static final int FEW_FOLIOS = 4;
+
+    /** The most folios, and the most slots, that count as near although no near address leads to them. */
+    private static final int MAX_EXTRA_VALUES = 4;
+
+    private final Surroundings page;
+    private final Machine machine;
+
+    NearbySteps(Surroundings page) {
+        this.page = page;
+        this.machine = page.machine();
+    }
+
+    /**
+     * The possible steps near the page. A kind of operation, such as mremap, may have no possible step. The list then
+     * holds one impossible step of that kind, which comes closest to being possible. The browser shows why that step is
+     * refused.
+     */
+    List<Op> list() {
+        List<Op> steps = new ArrayList<>();
+        // Many operations have the same arguments, so the values of each are computed only once.
+        Map<String, List<@Nullable Object>> values = new HashMap<>();
+        for (OpKind kind : Ops.KINDS) {
+            StepCandidates candidates = StepCandidates.of(kind, arg -> {
+                String signature = arg.name() + arg.type() + arg.nullable();
+                return values.computeIfAbsent(signature, key -> valuesOf(arg));
+            });
+            steps.addAll(candidates.possibleOrNearest(machine));
+        }
+        return steps;
+    }
+
+    /**
+     * The values to try for an argument, the most usual first. These are the {@link #preferred} values that are legal
+     * on this machine, and null if the argument is optional.
+     */
+    private List<@Nullable Object> valuesOf(OpKind.Arg arg) {
+        List<@Nullable Object> legalValues = arg.domain(machine.bounds());
+        List<? extends Object> preferred = preferred(arg);
+        if (preferred.isEmpty()) {
+            return legalValues;
+        }
+        List<@Nullable Object> values = new ArrayList<>();
+        for (Object value : new LinkedHashSet<Object>(preferred)) {
+            if (legalValues.contains(value)) {
+                values.add(value);
+            }
+        }
+        if (arg.nullable()) {
+            values.add(null);
+        }
+        return values;
+    }
+
+    /** The few values that are worth trying for an argument. An empty list means that all its values are tried. */
+    private List<? extends Object> preferred(OpKind.Arg arg) {
+        if (arg.type() == Va.class) {
+            return page.addresses();
+        }
+        if (arg.type() == Pfn.class) {
+            return frames();
+        }
+        return switch (arg.name()) {
+            case "slot" -> slots();
+            // The offset in the shmem file.
+            case "off" -> List.of(offset());
+            case "len", "size" -> List.of(1, page.folioPages());
+            case "order" -> List.of(machine.bounds().order());
+            // 1 comes first, since a new page already holds 0.
+            case "tag", "data" -> List.of(1, 0);
+            // A granule is the part of a page that one memory tag covers.
+            case "granule" -> List.of(0);
+            case "objects", "at" -> List.of(1);
+            case "write", "mte" -> List.of(true, false);
+            case "prot" -> List.of(Prot.RW, Prot.RO, Prot.NONE);
+            default -> List.of();
+        };
+    }
+
+    /** The offset in the shmem file that the page maps, or else offset 0. */
+    private Offset offset() {
+        Offset mapped = machine.alive(page.mm()) ? machine.offset(page.mm(), page.va()) : null;
+        return mapped == null ? Offset.of(0) : mapped;
+    }
+
+    /** The frame and swap slot behind each near address in each process, with the selected page first. */
+    private List<PagePlace> places() {
+        List<PagePlace> places = new ArrayList<>(List.of(PagePlace.of(machine, page.mm(), page.va())));
+        for (MmId owner : machine.mms().keys()) {
+            page.addresses().forEach(address -> places.add(PagePlace.of(machine, owner, address)));
+        }
+        return places;
+    }
+
+    /**
+     * The near page frames: the folios at the near addresses, a few unmapped folios, a few free frames, and a frame
+     * that is unavailable for data.
+     */
+    private List<Pfn> frames() {
+        List<Pfn> frames = new ArrayList<>();
+        for (PagePlace place : places()) {
+            Pfn frame = place.frame();
+            if (frame != null) {
+                // Steps name a folio by its first frame, the head.
+                frames.add(machine.head(frame));
+            }
+        }
+        // Add folios that no address leads to, or all folios of a small machine.
+        machine.folios().keys().stream()
+                .filter(head -> machine.folios().size() <= FEW_FOLIOS || machine.mappingsOfFolio(head) == 0)
+                .limit(MAX_EXTRA_VALUES)
+                .forEach(frames::add);
+        List<Pfn> free = machine.bounds().pfns().stream()
+                .filter(frame -> machine.free(frame) && !machine.unavailableForData(frame))
+                .toList();
+        // Add free frames that can have memory tags.
+        frames.addAll(
+                pickForPageAndFolio(free.stream().filter(machine::taggable).toList()));
+        // Add one free frame inside a block of tag storage. Such a block holds either data or other frames' tags.
+        free.stream()
+                .filter(frame -> machine.blockAround(frame) != null)
+                .limit(1)
+                .forEach(frames::add);
+        // Add a frame that must not hold data, to test that the design refuses it.
+        machine.bounds().pfns().stream()
+                .filter(machine::unavailableForData)
+                .limit(1)
+                .forEach(frames::add);
+        return frames;
+    }
+
+    /**
+     * The near swap slots: the slots of the near addresses, a few allocated slots that no swap entry refers to, and
+     * free slots of each device.
+     */
+    private List<SlotId> slots() {
+        List<SlotId> slots = new ArrayList<>();
+        for (PagePlace place : places()) {
+            SlotId slot = place.slot();
+            if (slot != null) {
+                slots.add(slot);
+            }
+        }
+        Predicate<SlotId> isFree = slot -> machine.slot(slot).state() == SlotState.FREE;
+        machine.bounds().slotIds().stream()
+                .filter(slot -> !isFree.test(slot) && machine.users(slot) == 0)
+                .limit(MAX_EXTRA_VALUES)
+                .forEach(slots::add);
+        for (SwapDeviceId device : machine.bounds().deviceIds()) {
+            slots.addAll(pickForPageAndFolio(
+                    machine.bounds().slotsOf(device).stream().filter(isFree).toList()));
+        }
+        return slots;
+    }
+
+    /**
+     * Picks up to two frames or slots from a list of free ones in rising order. The first element of the list is picked
+     * for a single page. For a large folio, the start of the first aligned range of enough free elements is picked too,
+     * if there is such a range.
+     */
+    private <T extends Id> List<T> pickForPageAndFolio(List<T> free) {
+        int lastOffset = page.folioPages() - 1;
+        for (int i = 0; i + lastOffset < free.size(); i++) {
+            int start = free.get(i).index();
+            boolean isAligned = start % page.folioPages() == 0;
+            boolean isContiguous = free.get(i + lastOffset).index() == start + lastOffset;
+            if (isAligned && isContiguous) {
+                return List.of(free.get(0), free.get(i));
+            }
+        }
+        return free.subList(0, Math.min(1, free.size()));
+    }
+}

@@ -1,0 +1,191 @@
+package dev.pagetwin.checker.cli.serve;
+
+import static dev.pagetwin.checker.cli.serve.HttpResponses.HTML;
+import static dev.pagetwin.checker.cli.serve.HttpResponses.PLAIN_TEXT;
+import static dev.pagetwin.checker.cli.serve.HttpResponses.send;
+import static dev.pagetwin.checker.cli.serve.HttpResponses.sendHeaders;
+import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
+import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
+import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
+import static java.net.HttpURLConnection.HTTP_OK;
+import static java.net.HttpURLConnection.HTTP_SEE_OTHER;
+import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.sun.net.httpserver.HttpExchange;
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.script.steps.StepFile;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Answers the requests that {@link StepServer} has let in. {@link #answer} lists the endpoints.
+ *
+ * <p>The user runs the model of the kernel one operation (a <em>step</em>) at a time. No run is kept between requests.
+ * The URL of each request has all steps so far ({@link StepQuery}), and they are replayed on a newly booted model,
+ * which gives a {@link ChosenRun}. The URL may also select a page of memory, near which steps are offered and searched.
+ */
+final class StepEndpoints {
+    /** How long a new search waits for the previous search to end. A cancelled search needs a moment to notice. */
+    private static final int SECONDS_TO_CANCEL = 3;
+
+    /**
+     * What the command line has opened: the design (the implementation under test), the size of the machine, and any
+     * first steps.
+     */
+    private final Opening opening;
+
+    /** Allows only one {@link #search} for a failure at a time. */
+    private final Semaphore searchPermit = new Semaphore(1);
+
+    StepEndpoints(Opening opening) {
+        this.opening = opening;
+    }
+
+    /** Answers a request, or sends the error that prevents it as plain text. */
+    void answerOrExplain(HttpExchange exchange, String endpoint) throws IOException {
+        try {
+            answer(exchange, endpoint, StepQuery.parse(exchange.getRequestURI().getRawQuery()));
+        } catch (RuntimeException | LinkageError | VirtualMachineError e) {
+            send(exchange, isUsersError(e) ? HTTP_BAD_REQUEST : HTTP_INTERNAL_ERROR, PLAIN_TEXT, errorLine(e));
+        }
+    }
+
+    /** Whether the request is invalid or asks for something unsupported. Any other error is a bug in pagetwin. */
+    private static boolean isUsersError(Throwable e) {
+        return e instanceof BadInput || e instanceof Unsupported;
+    }
+
+    private static String errorLine(Throwable e) {
+        return Output.oneLine(isUsersError(e) ? String.valueOf(e.getMessage()) : "internal error of pagetwin, " + e);
+    }
+
+    /**
+     * Serves one endpoint:
+     *
+     * <ul>
+     *   <li>the empty name is the main web page;
+     *   <li>{@code next} is the HTML fragment with the possible next steps;
+     *   <li>{@code take} adds what the user has typed or clicked ({@code query.line()}) to the run, and redirects to
+     *       the URL of the longer run;
+     *   <li>{@code search} looks for further steps that make the run fail;
+     *   <li>{@code download} is the run as a file.
+     * </ul>
+     */
+    private void answer(HttpExchange exchange, String endpoint, StepQuery query) throws IOException {
+        switch (endpoint) {
+            case "" -> sendPage(exchange, query);
+            case "next" -> {
+                ChosenRun run = replay(query);
+                send(exchange, HTTP_OK, HTML, ServedPages.next(run, PageSelector.select(run, query.page()), query));
+            }
+            case "take" -> {
+                ChosenRun run = replay(query);
+                run.choose(query.line(), query.page());
+                exchange.getResponseHeaders().set("Location", query.addressOf(run));
+                send(exchange, HTTP_SEE_OTHER, PLAIN_TEXT, "taken");
+            }
+            case "search" -> search(exchange, query);
+            case "download" -> download(exchange, replay(query));
+            case "controls.js" ->
+                send(exchange, HTTP_OK, "text/javascript", Resource.text(StepServer.class, "controls.js"));
+            case "controls.css" -> send(exchange, HTTP_OK, "text/css", Resource.text(StepServer.class, "controls.css"));
+            default ->
+                send(
+                        exchange,
+                        HTTP_NOT_FOUND,
+                        PLAIN_TEXT,
+                        "there is no such page; open the address that pagetwin has printed");
+        }
+    }
+
+    /** Boots a new machine, and runs the steps of the URL on it. */
+    private ChosenRun replay(StepQuery query) {
+        return query.replayOn(query.boot(opening));
+    }
+
+    /** Sends the main page. If the URL has an invalid step, the page shows the error and the steps before it. */
+    private void sendPage(HttpExchange exchange, StepQuery query) throws IOException {
+        ChosenRun run = query.boot(opening);
+        String error = "";
+        try {
+            query.replayOn(run);
+            // The result is not needed. The call throws if the URL selects a page of memory that does not exist.
+            PageSelector.select(run, query.page());
+        } catch (BadInput e) {
+            error = errorLine(e);
+        }
+        send(exchange, HTTP_OK, HTML, ServedPages.page(run, error));
+    }
+
+    /**
+     * Sends the run as a file: a counterexample if the run has failed, and otherwise a step file, which just lists the
+     * steps.
+     */
+    private static void download(HttpExchange exchange, ChosenRun run) throws IOException {
+        String fileName;
+        String text;
+        if (run.hasFailed()) {
+            Counterexample counterexample = run.counterexample();
+            fileName = counterexample.id() + Counterexamples.EXTENSION;
+            text = Counterexamples.print(counterexample);
+        } else {
+            fileName = "by-hand" + StepFile.EXTENSION;
+            text = run.stepFile();
+        }
+        exchange.getResponseHeaders().set("Content-Disposition", "attachment; filename=" + fileName);
+        send(exchange, HTTP_OK, PLAIN_TEXT, text);
+    }
+
+    /**
+     * Searches for a few further steps after which the design differs from the specification. Streams the search's
+     * reports as lines that begin with {@code progress}, {@code found}, {@code result} or {@code error}. The browser
+     * cancels by closing the connection: the next write then fails, {@code checkError} returns true, and the search
+     * stops.
+     */
+    private void search(HttpExchange exchange, StepQuery query) throws IOException {
+        ChosenRun run = replay(query);
+        Surroundings near = PageSelector.select(run, query.page());
+        if (!acquireSearchPermit()) {
+            send(exchange, HTTP_UNAVAILABLE, PLAIN_TEXT, "another search is running; cancel it first");
+            return;
+        }
+        PrintWriter lines = new PrintWriter(exchange.getResponseBody(), /* autoFlush= */ true, UTF_8);
+        try {
+            sendHeaders(exchange, HTTP_OK, PLAIN_TEXT, /* length= */ 0);
+            NearestFailure nearest = NearestFailure.search(
+                    run,
+                    near,
+                    /* budget= */ NearestFailure.MOST_ENTRIES,
+                    text -> lines.println("progress " + text),
+                    /* stop= */ lines::checkError);
+            // Null if the search has found no failure.
+            ChosenRun failingRun = nearest.failed();
+            if (failingRun != null) {
+                lines.println("found " + query.addressOf(failingRun));
+            }
+            lines.println("result " + nearest.message());
+        } catch (RuntimeException | LinkageError | VirtualMachineError e) {
+            // The status has been sent already, so report the error in the stream.
+            lines.println("error " + errorLine(e));
+        } finally {
+            searchPermit.release();
+        }
+    }
+
+    private boolean acquireSearchPermit() {
+        try {
+            return searchPermit.tryAcquire(SECONDS_TO_CANCEL, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+}

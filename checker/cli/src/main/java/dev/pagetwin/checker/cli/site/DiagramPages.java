@@ -1,0 +1,158 @@
+package dev.pagetwin.checker.cli.site;
+
+import dev.pagetwin.checker.cli.site.RulePages.RuleView;
+import dev.pagetwin.checker.model.report.diagram.Arrow;
+import dev.pagetwin.checker.model.report.diagram.ArrowTrace;
+import dev.pagetwin.checker.model.report.diagram.Diagram;
+import dev.pagetwin.checker.model.report.diagram.Projection;
+import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
+import dev.pagetwin.checker.model.report.diagram.Sighting;
+import dev.pagetwin.checker.model.report.html.PassingRun;
+import dev.pagetwin.spec.op.catalog.Ops;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * Generates the pages of the {@link SpecSite} that explain its state diagrams, such as the diagram of a PTE's states.
+ * An <em>arrow</em> is a transition in a diagram, and a run <em>takes</em> the arrow if it makes that change of state.
+ * Each arrow gets a page. So does each <em>trace</em>: a shortest run that takes an arrow by one particular operation.
+ *
+ * <p>Each {@code add} method adds pages to the site. Some also return a view: a record that the HTML templates read.
+ */
+final class DiagramPages {
+    /** Stands for an operation's name when it does not matter which operation has taken an arrow. */
+    private static final String ANY_OPERATION = Sighting.ANY;
+
+    private final SitePages pages;
+    private final RulePages rulePages;
+
+    /**
+     * Draws the diagrams. It also holds two kinds of recorded data: {@code traces()} has the traces of the model's
+     * arrows, and {@code kernels()} has, for each tested Linux kernel, the arrows that it was seen to take.
+     */
+    private final Flowcharts charts;
+
+    /** A diagram, with the lines of its introduction and of its source in the Mermaid language. */
+    record DiagramView(
+            Diagram diagram, List<String> introduction, List<String> mermaid, List<ArrowView> arrows) {}
+
+    /**
+     * An arrow, with the operations that cause it.
+     *
+     * @param seen the Linux releases that were seen to take the arrow, such as "6.12, 7.3"; empty if there are none
+     * @param evidence for each of those kernels, the system calls with which it took the arrow
+     */
+    record ArrowView(Arrow arrow, String seen, List<LinuxCalls> evidence, List<OperationView> operations) {}
+
+    /** The system calls with which a real kernel was seen to take an arrow. */
+    record LinuxCalls(String kernel, String calls) {}
+
+    /**
+     * An operation that takes an arrow.
+     *
+     * @param tracePage the path of the trace's page
+     * @param steps the names of the trace's operations, in order
+     * @param seen the Linux releases that were seen to take the arrow by this operation
+     */
+    record OperationView(RuleView rule, ArrowTrace trace, String tracePage, List<String> steps, String seen) {}
+
+    DiagramPages(SitePages pages, RulePages rulePages, Flowcharts charts) {
+        this.pages = pages;
+        this.rulePages = rulePages;
+        this.charts = charts;
+    }
+
+    /** Adds a page for each arrow of a diagram. */
+    DiagramView addDiagram(Diagram diagram) {
+        DiagramView view = new DiagramView(
+                diagram,
+                diagram.introduction().lines().toList(),
+                charts.mermaid(diagram).lines().toList(),
+                charts.traces().arrows(diagram).stream()
+                        .map(this::addArrowTraces)
+                        .toList());
+        for (ArrowView arrowView : view.arrows()) {
+            // The template gets the whole diagram as "view", and the page's own arrow as "shown".
+            pages.addFromTemplate(
+                    "arrows/" + arrowView.arrow().id() + ".html",
+                    /* template= */ "arrow",
+                    diagram.title() + ": " + arrowView.arrow().label(),
+                    Map.of("view", view, "shown", arrowView));
+        }
+        return view;
+    }
+
+    /** Adds the trace and the rule of each operation that causes an arrow. */
+    private ArrowView addArrowTraces(Arrow arrow) {
+        List<LinuxCalls> evidence = new ArrayList<>();
+        for (SeenOnLinux linux : charts.kernels()) {
+            // The shortest system calls that made this kernel take the arrow; null if it was never seen to take it.
+            String calls = linux.programs().get(new Sighting(arrow, ANY_OPERATION));
+            if (calls != null) {
+                evidence.add(new LinuxCalls(linux.kernel(), calls));
+            }
+        }
+        return new ArrowView(
+                arrow,
+                charts.releases(arrow, ANY_OPERATION),
+                evidence,
+                charts.ranked(arrow).stream().map(this::addOperation).toList());
+    }
+
+    /** Adds the pages for one operation that causes an arrow: its shortest run, and its rule. */
+    private OperationView addOperation(ArrowTrace trace) {
+        Arrow arrow = trace.arrow();
+        String name = trace.operation().name();
+        String page = "traces/" + arrow.id() + "-" + name + ".html";
+        addTrace(
+                page,
+                arrow.diagram().title() + ": " + arrow.label() + ", by " + name,
+                PassingRun.of(trace.preset(), trace.steps()),
+                arrow.diagram());
+        List<String> steps =
+                trace.steps().stream().map(op -> Ops.kindOf(op).name()).toList();
+        return new OperationView(rulePages.addRuleOnce(trace.operation()), trace, page, steps, charts.releases(arrow, name));
+    }
+
+    /** Adds the page of a run. Each step is annotated with the arrows that it takes in the diagram. */
+    void addTrace(String page, String title, PassingRun run, Diagram diagram) {
+        Map<Integer, String> remarks = new TreeMap<>();
+        for (int step = 1; step <= run.steps().size(); step++) {
+            // A projection is the state of the model, reduced to the states that the diagrams show.
+            Projection before = Projection.of(run.recording(), step - 1);
+            Projection after = Projection.of(run.recording(), step);
+            String arrows = before.arrowsTo(after).stream()
+                    .filter(arrow -> arrow.diagram() == diagram)
+                    .map(Arrow::label)
+                    .collect(Collectors.joining("; "));
+            if (!arrows.isEmpty()) {
+                remarks.put(step, diagram.title() + ": " + arrows);
+            }
+        }
+        pages.addHtml(page, run.html(title, remarks));
+    }
+
+    /** Builds the table that says, for each diagram, how many of its arrows each Linux release was seen to take. */
+    SpecTable seenOnLinux() {
+        List<String> headings = new ArrayList<>(List.of("diagram", "arrows"));
+        charts.kernels().forEach(kernel -> headings.add("seen on " + kernel.release()));
+        List<List<String>> rows = new ArrayList<>();
+        for (Diagram diagram : Diagram.values()) {
+            List<Arrow> arrows = charts.traces().arrows(diagram);
+            List<String> row = new ArrayList<>(List.of(diagram.title(), String.valueOf(arrows.size())));
+            for (SeenOnLinux kernel : charts.kernels()) {
+                long seen = arrows.stream()
+                        .filter(arrow -> charts.seenOn(arrow, ANY_OPERATION).contains(kernel))
+                        .count();
+                // whyNotCompared() gives a reason only for a diagram that is never compared with real kernels.
+                boolean isComparedWithLinux = diagram.whyNotCompared().isEmpty();
+                row.add(isComparedWithLinux ? String.valueOf(seen) : "not compared");
+            }
+            rows.add(row);
+        }
+        return new SpecTable(headings, rows);
+    }
+}

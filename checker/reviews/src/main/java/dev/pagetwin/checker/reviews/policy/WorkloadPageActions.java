@@ -1,0 +1,216 @@
+package dev.pagetwin.checker.reviews.policy;
+
+import dev.pagetwin.checker.reviews.policy.FaultHandler.End;
+import dev.pagetwin.checker.reviews.policy.Policy.Choice;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Advice;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.access.Fault;
+import dev.pagetwin.spec.op.access.Stg;
+import dev.pagetwin.spec.op.access.Store;
+import dev.pagetwin.spec.op.fork.Cow;
+import dev.pagetwin.spec.op.fork.Pin;
+import dev.pagetwin.spec.op.fork.Unpin;
+import dev.pagetwin.spec.op.tagstorage.Storage;
+import dev.pagetwin.spec.op.vma.Madvise;
+import dev.pagetwin.spec.op.vma.Zap;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Performs what a process of {@link WorkloadPrograms} does to a single page: write to it, discard it or pin it. Each
+ * action becomes model operations, which a {@link PolicyTwin} checks against the specification. This class also counts
+ * the allocations and faults that the writes cause.
+ *
+ * <p><em>Tag storage</em> is the memory in which hardware keeps the MTE tags of other pages. The kernel may lend it out
+ * for data, and must then migrate that data away when a tagged page needs the storage. Until then, the PTE of the
+ * tagged page <em>waits</em>: it is inaccessible. A {@link Policy} decides which frame each new page gets.
+ */
+final class WorkloadPageActions {
+    /** The number of faults after which an access is abandoned. */
+    private static final int MAX_FAULTS_PER_ACCESS = 3;
+
+    private final Policy policy;
+    private final PolicyTwin twin;
+
+    /** Plays the kernel in a fault on a waiting PTE: reserves tag storage, and migrates data out of it. */
+    private final FaultHandler faults;
+
+    private final List<ShortPin> shortPins = new ArrayList<>();
+
+    private long askedTagged;
+    private long refusedTagged;
+    private long askedData;
+    private long refusedData;
+
+    /** The most frames that the policy has looked at for one allocation. */
+    private int framesScanned;
+
+    /** The faults on a PTE whose page had no tag storage yet. */
+    private long storageFaults;
+
+    /** The processes that were killed because a fault could not get tag storage for its page. */
+    private long killedProcesses;
+
+    /** A short-term pin and the tick at which it is released. */
+    private record ShortPin(MmId mm, Va va, int tick) {}
+
+    /** How a write ends. */
+    enum WriteResult {
+        WRITTEN,
+        /** No frame was free, or the PTE still waits for tag storage. The process lives on. */
+        ABANDONED,
+        /** A fault could not get tag storage, and raised a signal. The caller must end the process. */
+        KILLED
+    }
+
+    WorkloadPageActions(Policy policy, PolicyTwin twin, FaultHandler faults) {
+        this.policy = policy;
+        this.twin = twin;
+        this.faults = faults;
+    }
+
+    /** Writes to a page: a tag if its VMA is PROT_MTE, else data. First takes the page faults that this needs. */
+    WriteResult write(MmId mm, Va va) {
+        boolean tagged = machine().mm(mm).vmas().at(va).mte();
+        boolean needsPage = !machine().mm(mm).ptes().has(va);
+        if (needsPage) {
+            if (!tryAllocate(mm, va, tagged)) {
+                return WriteResult.ABANDONED;
+            }
+            // The write fault is the whole access, unless the page is tagged and may still need tag storage.
+            if (!tagged) {
+                return WriteResult.WRITTEN;
+            }
+        }
+        for (int i = 0; i < MAX_FAULTS_PER_ACCESS && waitsForStorage(mm, va); i++) {
+            storageFaults++;
+            if (faults.handle(mm, va) == End.SIGNAL) {
+                killedProcesses++;
+                return WriteResult.KILLED;
+            }
+        }
+        if (waitsForStorage(mm, va)) {
+            return WriteResult.ABANDONED;
+        }
+        if (machine().mm(mm).presentAt(va).prot() != Prot.RW) {
+            // The PTE is read-only, but no other process shares the page. So a write fault makes the PTE writable.
+            twin.must(new Cow.Reuse(mm, va));
+        }
+        // STG is the instruction that stores a tag.
+        twin.must(tagged ? new Stg(mm, va, /* granule= */ 0, /* tag= */ 1) : new Store(mm, va, /* data= */ 1));
+        return WriteResult.WRITTEN;
+    }
+
+    /** Takes a write fault with the frame that the policy chooses. Returns whether it got one. */
+    private boolean tryAllocate(MmId mm, Va va, boolean tagged) {
+        Choice choice = policy.choose(tagged);
+        framesScanned = Math.max(framesScanned, choice.looked());
+        askedTagged += tagged ? 1 : 0;
+        askedData += tagged ? 0 : 1;
+        Result result = twin.step(new Fault(mm, va, /* write= */ true, PolicyDesign.frame(choice)));
+        if (result instanceof Result.Ok) {
+            return true;
+        }
+        refusedTagged += tagged ? 1 : 0;
+        refusedData += tagged ? 0 : 1;
+        return false;
+    }
+
+    /** Whether the PTE is inaccessible until its page has tag storage. */
+    private boolean waitsForStorage(MmId mm, Va va) {
+        return machine().mm(mm).presentAt(va).waits();
+    }
+
+    /** Frees a page with {@code MADV_DONTNEED}, unless it is pinned. */
+    void discard(MmId mm, Va va) {
+        if (machine().mm(mm).pins().has(va)) {
+            return;
+        }
+        twin.must(new Madvise(mm, va, /* len= */ 1, Advice.DONTNEED));
+        while (machine().mm(mm).call() != null) {
+            twin.must(new Zap(mm));
+        }
+    }
+
+    /**
+     * Pins a page if it is mapped writable and not yet pinned. A page in tag storage may not be pinned for long, so it
+     * is first migrated out, as for {@code FOLL_LONGTERM}.
+     */
+    void pin(MmId mm, Va va, boolean longTerm, int releaseTick) {
+        Pte.Present entry = machine().mm(mm).present(va);
+        boolean isPinned = machine().mm(mm).pins().has(va);
+        if (entry == null || entry.waits() || entry.prot() != Prot.RW || isPinned) {
+            return;
+        }
+        if (!longTerm) {
+            // Storage.Pin is the short-term pin, which is allowed on any frame. Pin, below, is the long-term pin.
+            twin.must(new Storage.Pin(mm, va, /* write= */ true));
+            shortPins.add(new ShortPin(mm, va, releaseTick));
+            return;
+        }
+        Result result = twin.step(new Pin(mm, va, /* write= */ true));
+        if (isRefusedAsTagStorage(result) && faults.leave(entry.page())) {
+            Pte.@Nullable Present migrated = machine().mm(mm).present(va);
+            if (migrated != null && migrated.prot() == Prot.RW) {
+                twin.step(new Pin(mm, va, /* write= */ true));
+            }
+        }
+    }
+
+    private static boolean isRefusedAsTagStorage(Result result) {
+        return result.equals(new Result.Rejected(Rejection.TAG_STORAGE));
+    }
+
+    void releaseDuePins(int tick) {
+        for (ShortPin pin : List.copyOf(shortPins)) {
+            if (pin.tick() <= tick) {
+                twin.must(new Unpin(pin.mm(), pin.va()));
+                shortPins.remove(pin);
+            }
+        }
+    }
+
+    /** Forgets the short-term pins of a process that is about to exit. */
+    void forgetPinsOf(MmId mm) {
+        shortPins.removeIf(pin -> pin.mm().equals(mm));
+    }
+
+    private Machine machine() {
+        return twin.machine();
+    }
+
+    long askedTagged() {
+        return askedTagged;
+    }
+
+    long refusedTagged() {
+        return refusedTagged;
+    }
+
+    long askedData() {
+        return askedData;
+    }
+
+    long refusedData() {
+        return refusedData;
+    }
+
+    int framesScanned() {
+        return framesScanned;
+    }
+
+    long storageFaults() {
+        return storageFaults;
+    }
+
+    long killedProcesses() {
+        return killedProcesses;
+    }
+}
