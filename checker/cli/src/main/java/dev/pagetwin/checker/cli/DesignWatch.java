@@ -10,7 +10,8 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
+import dev.pagetwin.checker.model.guard.ThrowSites;
 import java.net.URLConnection;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -138,7 +139,7 @@ final class DesignWatch {
             writeErrors.clear();
             roundOptions.unload();
             // Forget the source lines at which this version of the design has thrown, since the next version differs.
-            Thrown.forgetPlaces();
+            ThrowSites.forgetAll();
             settings.restore();
         }
     }
@@ -155,7 +156,7 @@ final class DesignWatch {
             if (isStoppedOrOutdated(saves)) {
                 throw new Cancelled();
             }
-            throw Thrown.rethrow(e);
+            throw CaughtExceptions.rethrow(e);
         }
         // The file of the first failing test that has a counterexample.
         Path counterexampleFile = result.tests().stream()
@@ -219,7 +220,7 @@ final class DesignWatch {
         } catch (TimeoutException stillRunning) {
             return null;
         } catch (ExecutionException e) {
-            throw Thrown.rethrow(Objects.requireNonNullElse(e.getCause(), e));
+            throw CaughtExceptions.rethrow(Objects.requireNonNullElse(e.getCause(), e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.design;
 import dev.pagetwin.checker.design.guard.GuardWriter;
 import dev.pagetwin.checker.design.inspect.graph.Loggers;
 import dev.pagetwin.checker.design.lines.LineCoverage;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CodeOrigin;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -87,7 +87,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     @SuppressWarnings({"nullness:method.invocation", "nullness:argument", "nullness:assignment"
     }) // "this" is used only as a ClassLoader, and that part is initialised
     DesignLoader(String designName, URL[] classpath, ClassLoader parent) {
-        super(Thrown.DESIGN_LOADER, classpath, parent);
+        super(CodeOrigin.DESIGN_LOADER, classpath, parent);
         this.designName = designName;
         this.parent = parent;
         this.toolLoader = new URLClassLoader(classpath, parent);
@@ -271,7 +271,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
         private final DesignLoader designLoader;
 
         LibraryLoader(DesignLoader designLoader) {
-            super(Thrown.LIBRARY_LOADER, designLoader);
+            super(CodeOrigin.LIBRARY_LOADER, designLoader);
             this.designLoader = designLoader;
         }
 

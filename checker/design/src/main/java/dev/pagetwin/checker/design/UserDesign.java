@@ -16,8 +16,9 @@ import dev.pagetwin.checker.model.code.DesignProbe;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.DesignParameters;
 import dev.pagetwin.checker.model.design.Reference;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.guard.HangDetector;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
@@ -278,17 +279,17 @@ public final class UserDesign implements Design {
 
     /** Whether the failure's stack trace has a frame in the user's code. */
     private static boolean isThrownInDesign(Throwable failure) {
-        return Thrown.place(failure) != null;
+        return ThrowSites.describeSiteInDesign(failure) != null;
     }
 
     /** Describes an error during loading as the user's mistake, or rethrows it if it is pagetwin's own. */
     private static DesignException explainLoadFailure(String name, Throwable e) {
-        Throwable failure = Thrown.caught(e);
+        Throwable failure = CaughtExceptions.findRealFailure(e);
         if (!isThrownInDesign(failure) && !(failure instanceof LinkageError)) {
             // The design's code was not running, so the bug is pagetwin's.
-            throw Thrown.rethrow(failure);
+            throw CaughtExceptions.rethrow(failure);
         }
-        return new DesignException("design " + name + ": cannot be loaded: " + Thrown.describe(failure));
+        return new DesignException("design " + name + ": cannot be loaded: " + ThrowSites.describe(failure));
     }
 
     /**
@@ -399,7 +400,7 @@ public final class UserDesign implements Design {
                     .newInstance(constructorCall.arguments().toArray());
         } catch (InvocationTargetException e) {
             throw new DesignException(
-                    "design " + name + ": its constructor fails, " + Thrown.describe(Thrown.caught(e)));
+                    "design " + name + ": its constructor fails, " + ThrowSites.describe(CaughtExceptions.findRealFailure(e)));
         } catch (ReflectiveOperationException | LinkageError e) {
             throw new DesignException("design " + name + ": cannot be instantiated: " + e);
         }
@@ -594,11 +595,11 @@ public final class UserDesign implements Design {
             HangDetector.begin(Reference.geometry(bounds));
             return bootInstance(bounds, design, recorder);
         } catch (Throwable e) {
-            Throwable failure = Thrown.caught(e);
+            Throwable failure = CaughtExceptions.findRealFailure(e);
             if (!isThrownInDesign(failure)) {
-                throw Thrown.rethrow(failure);
+                throw CaughtExceptions.rethrow(failure);
             }
-            BadInput bad = new BadInput("design " + name() + ": does not boot, " + Thrown.describe(failure));
+            BadInput bad = new BadInput("design " + name() + ": does not boot, " + ThrowSites.describe(failure));
             bad.initCause(failure);
             throw bad;
         }

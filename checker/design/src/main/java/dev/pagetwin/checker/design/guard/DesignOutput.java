@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.design.guard;
 
+import dev.pagetwin.checker.model.guard.CodeOrigin;
 import dev.pagetwin.checker.model.guard.HangDetector;
-import dev.pagetwin.checker.model.guard.Thrown;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.Charset;
@@ -56,7 +56,7 @@ public final class DesignOutput {
     }
 
     private static boolean isDesignRunning() {
-        return STACK.walk(frames -> frames.anyMatch(frame -> Thrown.isForeign(frame.getDeclaringClass())));
+        return STACK.walk(frames -> frames.anyMatch(frame -> CodeOrigin.isInDesign(frame.getDeclaringClass())));
     }
 
     /** A {@code PrintStream} sends all text through its two {@code write} methods. */

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.design.guard;
 
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CodeOrigin;
 import java.lang.invoke.CallSite;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
@@ -83,7 +83,7 @@ public final class GuardWriter extends ClassVisitor {
     private GuardWriter(ClassReader original, ClassWriter next, ClassLoader loader, Consumer<String> identityHashes) {
         super(Opcodes.ASM9, next);
         this.original = original;
-        this.inLibrary = Thrown.LIBRARY_LOADER.equals(loader.getName());
+        this.inLibrary = CodeOrigin.LIBRARY_LOADER.equals(loader.getName());
         this.guards = new GuardFinder(loader);
         this.identityHashes = identityHashes;
         this.sourceFile = original.getClassName();

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.design.guard;
 
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CodeOrigin;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandleInfo;
 import java.util.ArrayList;
@@ -60,13 +60,13 @@ record GuardedCall(MethodHandleInfo method, MethodHandle original, List<Object> 
         Class<?> declaring = method.getDeclaringClass();
         boolean virtual = kind == MethodHandleInfo.REF_invokeVirtual || kind == MethodHandleInfo.REF_invokeInterface;
         if (virtual
-                && !Thrown.isForeign(declaring)
-                && Thrown.isForeign(receiver().getClass())) {
+                && !CodeOrigin.isInDesign(declaring)
+                && CodeOrigin.isInDesign(receiver().getClass())) {
             declaring = receiver()
                     .getClass()
                     .getMethod(method.getName(), method.getMethodType().parameterArray())
                     .getDeclaringClass();
         }
-        return Thrown.isForeign(declaring);
+        return CodeOrigin.isInDesign(declaring);
     }
 }

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.design.guard;
 
+import dev.pagetwin.checker.model.guard.CodeOrigin;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.LockRules;
 import dev.pagetwin.checker.model.guard.LockRules.Taken;
 import dev.pagetwin.checker.model.guard.StepGuard;
-import dev.pagetwin.checker.model.guard.Thrown;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -175,7 +175,7 @@ public final class JavaLocks implements StepGuard {
      */
     private static boolean isCalledByDesign() {
         long userFrames = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-                .walk(frames -> frames.filter(frame -> Thrown.isForeign(frame.getDeclaringClass()))
+                .walk(frames -> frames.filter(frame -> CodeOrigin.isInDesign(frame.getDeclaringClass()))
                         .limit(2)
                         .count());
         return userFrames > 1;

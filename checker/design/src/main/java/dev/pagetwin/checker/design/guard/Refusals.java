@@ -2,7 +2,7 @@ package dev.pagetwin.checker.design.guard;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.guard.HangDetector;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.ThrowSites;
 import java.io.PipedInputStream;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -99,6 +99,6 @@ final class Refusals {
 
     /** Aborts the hook with {@link Unsupported}, which names the design's current line. */
     static RuntimeException refuse(String message) {
-        return HangDetector.abort(new Unsupported(Thrown.currentLine() + ": " + message));
+        return HangDetector.abort(new Unsupported(ThrowSites.currentLineOfDesign() + ": " + message));
     }
 }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.design.guard;
 
+import dev.pagetwin.checker.model.guard.CodeOrigin;
 import dev.pagetwin.checker.model.guard.HangDetector;
-import dev.pagetwin.checker.model.guard.Thrown;
 import java.lang.ref.ReferenceQueue;
 import java.time.Duration;
 import java.util.List;
@@ -202,7 +202,7 @@ final class Waits {
 
     /** Whether a thread with this stack is running the user's code, and is not itself waiting for a static lock. */
     private static boolean runsHook(StackTraceElement[] stack) {
-        return Stream.of(stack).anyMatch(Thrown::isForeign)
+        return Stream.of(stack).anyMatch(CodeOrigin::isInDesign)
                 && Stream.of(stack).noneMatch(frame -> frame.getMethodName().equals("waitForOtherRun"));
     }
 }

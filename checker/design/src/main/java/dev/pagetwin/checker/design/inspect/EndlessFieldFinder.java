@@ -2,7 +2,8 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.design.inspect.graph.ObjectHash;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
+import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.impl.arch.ArchHooks;
 import java.lang.reflect.Field;
 import java.util.HashSet;
@@ -35,7 +36,7 @@ final class EndlessFieldFinder {
             hashesSeen = hashAfterEachRound(design, candidates);
         } catch (Throwable e) {
             failures.accept("within " + ROUNDS + " swap-outs of one page the design fails, "
-                    + Thrown.describe(Thrown.caught(e)));
+                    + ThrowSites.describe(CaughtExceptions.findRealFailure(e)));
             return null;
         }
         return hashesSeen.entrySet().stream()

@@ -7,7 +7,8 @@ import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.design.inspect.graph.JdkInternals;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
+import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.path.shared.TagAccess;
 import java.io.Serializable;
@@ -161,8 +162,8 @@ final class FieldCopier {
     }
 
     private static Unsupported uncopyable(Field field, Throwable e) {
-        Throwable failure = Thrown.caught(e);
-        String found = failure instanceof Error ? Thrown.describe(failure) : String.valueOf(failure.getMessage());
+        Throwable failure = CaughtExceptions.findRealFailure(e);
+        String found = failure instanceof Error ? ThrowSites.describe(failure) : String.valueOf(failure.getMessage());
         return new Unsupported(field.getDeclaringClass().getName() + "." + field.getName() + ": cannot copy "
                 + found.lines().findFirst().orElse("") + "; implement canSave, save and load, or test at random");
     }

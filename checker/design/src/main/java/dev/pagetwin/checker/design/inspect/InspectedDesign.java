@@ -5,9 +5,10 @@ import dev.pagetwin.checker.design.guard.JavaLocks;
 import dev.pagetwin.checker.design.inspect.graph.DirectReferences;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.LockOrderWords;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.checker.model.twin.OwnProperties;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
@@ -130,7 +131,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
      * recorded failure prevents a PASS even if the caller treats that exception as a skipped search.
      */
     private Unsupported recordFailureOutsideStep(String method, Throwable e) {
-        String failure = method + " fails, " + Thrown.describe(Thrown.caught(e));
+        String failure = method + " fails, " + ThrowSites.describe(CaughtExceptions.findRealFailure(e));
         failuresOutsideSteps.add(failure);
         return new Unsupported(design.getClass().getName() + ": " + failure);
     }

@@ -2,7 +2,8 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph.Place;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
+import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.arch.ArchEnv;
 import dev.pagetwin.impl.arch.ArchHooks;
@@ -84,7 +85,7 @@ final class LeakRuleLearner {
         try {
             learner.learnFrom(learner.runTrials(triesLocks, failures));
         } catch (Throwable e) {
-            failures.accept("with " + SLOTS + " slots the design fails, " + Thrown.describe(Thrown.caught(e)));
+            failures.accept("with " + SLOTS + " slots the design fails, " + ThrowSites.describe(CaughtExceptions.findRealFailure(e)));
         }
         return new LeakRule(
                 learner.limits,

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.report.Text;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CodeOrigin;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
 import java.lang.reflect.Array;
 import java.lang.reflect.Modifier;
@@ -114,9 +114,9 @@ public final class ObjectText {
      * from scratch is described by its fields, since its iterator may be wrong.
      */
     static boolean hasFields(Object object) {
-        // Find the nearest superclass that is not part of the design's code. Thrown.isForeign is true for that code.
+        // Find the nearest superclass that is not part of the design's code. CodeOrigin.isInDesign is true for that code.
         Class<?> base = object.getClass();
-        while (base != null && Thrown.isForeign(base)) {
+        while (base != null && CodeOrigin.isInDesign(base)) {
             base = base.getSuperclass();
         }
         boolean userWritten = base == null || base == Object.class || Modifier.isAbstract(base.getModifiers());

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.impl.arch.Always;
 import dev.pagetwin.impl.arch.Sometimes;
 import dev.pagetwin.spec.Machine;
@@ -98,7 +98,7 @@ final class PropertyMethods {
             return Boolean.TRUE.equals(
                     method.getParameterCount() == 0 ? method.invoke(design) : method.invoke(design, machine));
         } catch (ReflectiveOperationException e) {
-            throw Thrown.rethrow(Objects.requireNonNullElse(e.getCause(), e));
+            throw CaughtExceptions.rethrow(Objects.requireNonNullElse(e.getCause(), e));
         }
     }
 }

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.design.inspect.ObjectText;
 import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.LockRules;
-import dev.pagetwin.checker.model.twin.ObjectSymbols;
+import dev.pagetwin.checker.model.twin.text.ObjectSymbols;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.impl.mm.PteCodec;

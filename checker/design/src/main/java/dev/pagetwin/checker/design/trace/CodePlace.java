@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.design.trace;
 
 import dev.pagetwin.checker.model.code.TracedCall;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CodeOrigin;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -99,7 +99,7 @@ record CodePlace(String text, boolean byUser) {
     }
 
     static boolean isUsers(Class<?> type, Class<?> design) {
-        return type == design || Thrown.isForeign(type);
+        return type == design || CodeOrigin.isInDesign(type);
     }
 
     static String text(Class<?> type, @Nullable String file, int line) {

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.model.code.CallTracer;
 import dev.pagetwin.checker.model.code.FieldChange;
 import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.code.TracedStep;
-import dev.pagetwin.checker.model.twin.ObjectSymbols;
+import dev.pagetwin.checker.model.twin.text.ObjectSymbols;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;

@@ -13,7 +13,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.SuiteDesigns;
 import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
 import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.report.CheckoutPaths;
 import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.RecordedRun;
@@ -94,7 +94,7 @@ class FailureAdviceTest {
         inCoreMm.setStackTrace(
                 new StackTraceElement[] {new StackTraceElement("dev.pagetwin.impl.path.vma.Zap", "zap", "Zap.java", 1)
                 });
-        Thrown.caught(inCoreMm);
+        CaughtExceptions.findRealFailure(inCoreMm);
         assertThat(String.join("\n", FailureAdvice.evidence(cex, recording, throwing)))
                 .contains("also check what its hooks return")
                 .doesNotContain("Zap.java");

@@ -17,7 +17,7 @@ import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.explore.engine.Search;
 import dev.pagetwin.checker.model.explore.engine.SearchProgress;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -48,7 +48,7 @@ public record Explorer(Options options) {
             // If the cause is a limit of pagetwin, pass that on. Anything else is a fault of the design.
             Unsupported.rethrow(e);
             throw new BadInput("design " + design.name() + ": does not boot or save its state in " + preset.name()
-                    + ", " + Thrown.describe(e));
+                    + ", " + ThrowSites.describe(e));
         }
     }
 

@@ -12,7 +12,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * machine. No clock is involved, so the verdict does not depend on the speed or the load of the computer.
  *
  * <p>When the budget is used up, the detector throws. The design cannot swallow that exception: each further loop and
- * return throws it again, until the checker has {@linkplain Thrown#caught caught} it. Each thread has its own detector.
+ * return throws it again, until the checker has {@linkplain CaughtExceptions#findRealFailure caught} it. Each thread has its own detector.
  */
 public final class HangDetector {
     private static final long MIN_BUDGET = 1_000_000;
@@ -148,7 +148,7 @@ public final class HangDetector {
         detector.pendingAbort = first;
         // A negative budget makes every further count() throw again.
         detector.left = -1;
-        throw Thrown.rethrow(first);
+        throw CaughtExceptions.rethrow(first);
     }
 
     /** Ends the abort in progress and returns its reason; null if there is none. */
@@ -167,10 +167,10 @@ public final class HangDetector {
         String hook = null;
         String referenceMethod = "a hook";
         for (StackTraceElement frame : new Throwable().getStackTrace()) {
-            boolean isInDesign = Thrown.isForeign(frame);
+            boolean isInDesign = CodeOrigin.isInDesign(frame);
             if (isInDesign) {
                 hook = frame.getMethodName();
-            } else if (Thrown.isOfImplementation(frame)) {
+            } else if (CodeOrigin.isInImplementation(frame)) {
                 referenceMethod = frame.getMethodName() + " in " + frame.getFileName();
             }
         }

@@ -67,16 +67,21 @@ public final class LockOrderWords {
      * Loads the orders in a result of {@link #append}.
      *
      * @param locks gives the lock of an id
-     * @param place stands for the places, which were not saved
+     * @param place stands in for the source lines that took the locks, which were not saved
      */
     public static void load(long[] words, LockRules rules, LongFunction<Object> locks, Object place) {
         List<Order> orders = new ArrayList<>();
-        int at = (int) words[words.length - 1];
-        while (at < words.length - 1) {
+        // The last word is the length of the design's part, and so the index of the first order.
+        int lastWord = words.length - 1;
+        int position = (int) words[lastWord];
+        while (position < lastWord) {
+            long lockCount = words[position++];
             List<Taken> taken = new ArrayList<>();
-            for (long left = words[at++]; left > 0; left--) {
-                long word = words[at++];
-                taken.add(new Taken(locks.apply(word / 2), place, /* shared= */ word % 2 == 1));
+            for (long i = 0; i < lockCount; i++) {
+                long word = words[position++];
+                long lockId = word / 2;
+                boolean isShared = word % 2 == 1;
+                taken.add(new Taken(locks.apply(lockId), place, isShared));
             }
             Taken next = taken.remove(taken.size() - 1);
             orders.add(new Order(taken, next));

@@ -2,11 +2,7 @@ package dev.pagetwin.checker.model.guard;
 
 import dev.pagetwin.spec.refinement.DesignPromise;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -22,9 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A design runs on one thread here, so it never really deadlocks. Instead, each time that the design takes a lock
  * while it holds others, this class records an {@link Order}: the held locks and the new lock. If the recorded orders
- * form a cycle, then tasks that ran them at once could deadlock, and that is a violation. An example is "B under A" (B
- * was taken while A was held) together with "A under B". A cycle is harmless if two of its orders were taken under a
- * common lock, because that lock keeps the two from running at once. A trylock never waits, so it records no order.
+ * form a cycle in the {@link LockOrderGraph}, that is a violation. A trylock never waits, so it records no order.
  *
  * <p>Not thread-safe.
  */
@@ -32,19 +26,13 @@ public final class LockRules {
     /** The locks that are held now, the outermost first. */
     private final List<Taken> held = new ArrayList<>();
 
-    /** The distinct orders that were recorded so far. */
-    private final List<Order> orders = new ArrayList<>();
+    private final LockOrderGraph orderGraph = new LockOrderGraph();
+    private final OuterLocks outerLocks = new OuterLocks();
 
     /** Names a lock and the line that took it, for the message of a violation. */
     private final Function<Taken, String> describe;
 
     private boolean hasBeenBusy;
-
-    /**
-     * For each lock, its <em>outer locks</em>. Lock A is an outer lock of B if A has so far been held whenever B was
-     * held. Only {@link #isBusy} uses this.
-     */
-    private final Map<Object, Set<Object>> outerLocks = new HashMap<>();
 
     /**
      * One acquisition of a lock.
@@ -58,26 +46,9 @@ public final class LockRules {
     /** Records that the lock {@code next} was taken while the locks in {@code held} were held, the outermost first. */
     public record Order(List<Taken> held, Taken next) {
         /** The acquisition of this lock among the held ones, or null. */
-        private @Nullable Taken findHeld(Object lock) {
+        @Nullable
+        Taken findHeld(Object lock) {
             return find(held, lock);
-        }
-
-        /** Whether both orders hold the same lock, and not both as readers. Two tasks then cannot run them at once. */
-        private boolean excludes(Order other) {
-            return held.stream().anyMatch(outer -> {
-                Taken sameLock = other.findHeld(outer.lock());
-                return sameLock != null && !(outer.shared() && sameLock.shared());
-            });
-        }
-
-        /** Whether this order has the same locks in the same sequence, wherever they were taken. */
-        private boolean hasSameLocks(List<Taken> otherHeld, Taken otherNext) {
-            boolean same = next.lock().equals(otherNext.lock()) && held.size() == otherHeld.size();
-            for (int i = 0; same && i < held.size(); i++) {
-                Taken other = otherHeld.get(i);
-                same = held.get(i).lock().equals(other.lock()) && held.get(i).shared() == other.shared();
-            }
-            return same;
         }
     }
 
@@ -141,21 +112,15 @@ public final class LockRules {
     public void acquire(Taken next, boolean waits) {
         // Taking a lock again that is held already makes no order.
         boolean waitsUnderOtherLocks = waits && !held.isEmpty() && !holds(next.lock());
-        if (waitsUnderOtherLocks && isNewOrder(next)) {
+        if (waitsUnderOtherLocks && !orderGraph.contains(held, next)) {
             Order newOrder = new Order(List.copyOf(held), next);
-            List<Order> chain = new ArrayList<>(List.of(newOrder));
-            if (extendToCycle(chain)) {
-                throw wrongOrder(chain);
+            List<Order> cycle = orderGraph.findCycle(newOrder);
+            if (cycle != null) {
+                throw wrongOrder(cycle);
             }
-            orders.add(newOrder);
+            orderGraph.add(newOrder);
         }
-        // When a lock is first taken, all held locks become its outer locks. Each later time, it loses the outer locks
-        // that are not held.
-        Set<Object> heldNow = new HashSet<>();
-        held.forEach(taken -> heldNow.add(taken.lock()));
-        Set<Object> outer = outerLocks.computeIfAbsent(next.lock(), lock -> heldNow);
-        outer.retainAll(heldNow);
-        // Tell BusyLock, which simulates another CPU holding a lock, about this acquisition.
+        outerLocks.noteAcquisition(next.lock(), held);
         BusyLock.taken(next.lock());
         held.add(next);
     }
@@ -167,17 +132,15 @@ public final class LockRules {
      * <ul>
      *   <li>No hook has taken the lock yet, so it may be new.
      *   <li>This task holds it already.
-     *   <li>This task holds one of its outer locks exclusively.
+     *   <li>This task holds one of its {@link OuterLocks} exclusively.
      * </ul>
      */
     public boolean isBusy(Taken wanted) {
-        Set<Object> outer = outerLocks.get(wanted.lock());
-        if (outer == null) {
-            // No hook has taken the lock yet.
+        if (!outerLocks.wasEverTaken(wanted.lock())) {
             return false;
         }
-        boolean othersAreExcluded =
-                holds(wanted.lock()) || holdsAny(taken -> !taken.shared() && outer.contains(taken.lock()));
+        boolean othersAreExcluded = holds(wanted.lock())
+                || holdsAny(taken -> !taken.shared() && outerLocks.isOuterLockOf(taken.lock(), wanted.lock()));
         boolean isBusy = !othersAreExcluded && BusyLock.failsTry(wanted.lock(), () -> describe.apply(wanted));
         hasBeenBusy |= isBusy;
         return isBusy;
@@ -186,38 +149,6 @@ public final class LockRules {
     /** Whether a trylock has failed since boot. The design may have put work off since then. */
     public boolean hasBeenBusy() {
         return hasBeenBusy;
-    }
-
-    /** Whether taking this lock under the held ones is an order that was not recorded yet. */
-    private boolean isNewOrder(Taken next) {
-        return orders.stream().noneMatch(known -> known.hasSameLocks(held, next));
-    }
-
-    /**
-     * Searches depth first for a deadlock. Each order in {@code chain} stands for one task, which waits for a lock that
-     * the next task holds. The search appends recorded orders until the last task waits for a lock of the first task.
-     *
-     * @return whether such a cycle exists; {@code chain} then holds it
-     */
-    private boolean extendToCycle(List<Order> chain) {
-        Object wanted = chain.get(chain.size() - 1).next().lock();
-        boolean isHeldByFirstTask = chain.size() > 1 && chain.get(0).findHeld(wanted) != null;
-        if (isHeldByFirstTask) {
-            return true;
-        }
-        for (Order holder : orders) {
-            // The next task must hold the wanted lock, and must be able to run at the same time as all tasks so far.
-            if (holder.findHeld(wanted) != null
-                    && !chain.contains(holder)
-                    && chain.stream().noneMatch(holder::excludes)) {
-                chain.add(holder);
-                if (extendToCycle(chain)) {
-                    return true;
-                }
-                chain.remove(chain.size() - 1);
-            }
-        }
-        return false;
     }
 
     /** Describes a cycle, as in "takes B under A, but earlier took A under B". */
@@ -241,7 +172,7 @@ public final class LockRules {
         for (int i = held.size() - 1; i >= 0; i--) {
             if (held.get(i).lock().equals(lock)) {
                 held.remove(i);
-                forgetOuterLocksThatAreGone();
+                outerLocks.noteRelease(held);
                 return true;
             }
         }
@@ -251,15 +182,7 @@ public final class LockRules {
     /** Notes that these locks are no longer held. */
     public void releaseIf(Predicate<Taken> isReleased) {
         if (held.removeIf(isReleased)) {
-            forgetOuterLocksThatAreGone();
-        }
-    }
-
-    /** If lock A is released while B stays held, as in hand-over-hand locking, A is no longer an outer lock of B. */
-    private void forgetOuterLocksThatAreGone() {
-        for (Taken inner : held) {
-            Set<Object> outerOfInner = outerLocks.getOrDefault(inner.lock(), new HashSet<>());
-            outerOfInner.removeIf(outer -> !holds(outer));
+            outerLocks.noteRelease(held);
         }
     }
 
@@ -276,7 +199,8 @@ public final class LockRules {
         return false;
     }
 
-    private static @Nullable Taken find(List<Taken> locks, Object lock) {
+    /** The acquisition of a lock in a list, or null. */
+    static @Nullable Taken find(List<Taken> locks, Object lock) {
         for (Taken taken : locks) {
             if (taken.lock().equals(lock)) {
                 return taken;
@@ -304,21 +228,19 @@ public final class LockRules {
      * design's state.
      */
     public List<Order> orders() {
-        return List.copyOf(orders);
+        return orderGraph.orders();
     }
 
     /** Restores the orders from a saved state. */
     public void load(List<Order> saved) {
         held.clear();
-        orders.clear();
         outerLocks.clear();
-        orders.addAll(saved);
+        orderGraph.replaceAll(saved);
     }
 
     /** Forgets the orders of locks whose memory is freed. */
     public void forget(Predicate<Object> isFreed) {
-        outerLocks.keySet().removeIf(isFreed);
-        orders.removeIf(order -> isFreed.test(order.next().lock())
-                || order.held().stream().anyMatch(taken -> isFreed.test(taken.lock())));
+        outerLocks.forget(isFreed);
+        orderGraph.forget(isFreed);
     }
 }

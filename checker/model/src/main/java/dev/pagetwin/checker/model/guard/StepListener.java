@@ -4,7 +4,10 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.function.Supplier;
 
-/** Tells the implementation's work in a step from the checker's reading of its state. Both call a design's hooks. */
+/**
+ * Hears when the implementation begins and ends a step, and what another CPU does meanwhile. The checker also calls a
+ * design's methods between steps, to read its state. With this listener, a trace of the design can leave those out.
+ */
 public interface StepListener {
     /** Ignores the steps. */
     StepListener NONE = new StepListener() {};

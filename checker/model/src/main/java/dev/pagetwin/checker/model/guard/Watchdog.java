@@ -88,7 +88,7 @@ public final class Watchdog {
             } catch (TimeoutException stillWorking) {
                 watchdog.sampleAllThreads();
             } catch (ExecutionException e) {
-                throw Thrown.rethrow(Objects.requireNonNullElse(e.getCause(), e));
+                throw CaughtExceptions.rethrow(Objects.requireNonNullElse(e.getCause(), e));
             } catch (InterruptedException e) {
                 worker.interrupt();
                 Thread.currentThread().interrupt();
@@ -140,8 +140,9 @@ public final class Watchdog {
     }
 
     private static boolean isInDesignOrChecker(StackTraceElement frame) {
-        return Thrown.isForeign(frame) || frame.getClassName().startsWith("dev.pagetwin.checker.");
+        return CodeOrigin.isInDesign(frame) || frame.getClassName().startsWith("dev.pagetwin.checker.");
     }
+
     /** The outermost frames in which two stacks are in the same methods. */
     private static List<StackTraceElement> commonPrefix(List<StackTraceElement> first, List<StackTraceElement> second) {
         int depth = 0;
@@ -160,7 +161,7 @@ public final class Watchdog {
     private static @Nullable StackTraceElement innermostOfImplementation(List<StackTraceElement> frames) {
         StackTraceElement innermost = null;
         for (StackTraceElement frame : frames) {
-            if (Thrown.isOfImplementation(frame)) {
+            if (CodeOrigin.isInImplementation(frame)) {
                 innermost = frame;
             } else if (isInDesignOrChecker(frame)) {
                 innermost = null;

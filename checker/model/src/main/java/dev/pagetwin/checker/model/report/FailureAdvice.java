@@ -4,7 +4,7 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.SuiteDesigns;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.checker.model.twin.CrashPlace;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -117,7 +117,7 @@ public final class FailureAdvice {
 
     /** A line with the place of the exception that has ended a run, without its message; none if nothing was thrown. */
     private static List<String> thrownAt(Divergence divergence) {
-        Thrown.Place place = CrashPlace.of(divergence);
+        ThrowSites.ThrowSite place = CrashPlace.of(divergence);
         if (place == null) {
             return List.of();
         }

@@ -3,9 +3,9 @@ package dev.pagetwin.checker.model.report;
 import dev.pagetwin.checker.model.code.CallTracer;
 import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.code.TracedStep;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.StepListener;
-import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -131,7 +131,7 @@ final class TracedTwin {
             return code.get();
         } catch (Throwable e) {
             // This resets the hang detector, and rethrows errors that are not the design's fault.
-            Thrown.caught(e);
+            CaughtExceptions.findRealFailure(e);
             return null;
         }
     }

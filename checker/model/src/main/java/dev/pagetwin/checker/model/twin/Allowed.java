@@ -40,7 +40,6 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
      * @param answer the result that the implementation has returned
      */
     static Allowed of(Op op, Machine before, Result answer, Implementation impl, Compare compare) {
-        // The bit that hardware has set in a PTE during the step, or null if it has set none.
         HardwareEvent.Marked hardwareUpdate = impl.log().mark();
         PteRace access = Raced.accessDuring(op);
         if (access != null && hardwareUpdate != null) {
@@ -76,7 +75,7 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
 
     /** The only outcome of a step. */
     static Allowed exactly(Outcome outcome) {
-        return new Allowed(outcome, /* byChoice= */ false, /* lostDirtyBit= */ false);
+        return new Allowed(outcome, /* differsFromReference= */ false, /* lostDirtyBit= */ false);
     }
 
     /** The outcome of the step alone. If the comparison permits choices, it follows the implementation's result. */
@@ -85,7 +84,7 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
         if (!compare.refines() || answer.equals(specified.result())) {
             return exactly(specified);
         }
-        return new Allowed(Refinement.outcome(op, before, answer), /* byChoice= */ true, /* lostDirtyBit= */ false);
+        return new Allowed(Refinement.outcome(op, before, answer), /* differsFromReference= */ true, /* lostDirtyBit= */ false);
     }
 
     /**
@@ -109,7 +108,7 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
         }
         return withLostDirtyBit == null
                 ? exactly(outcomes.get(0))
-                : new Allowed(withLostDirtyBit, /* byChoice= */ false, /* lostDirtyBit= */ true);
+                : new Allowed(withLostDirtyBit, /* differsFromReference= */ false, /* lostDirtyBit= */ true);
     }
 
     Result result() {

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.spec.refinement.Refinement;
 
-/** The scope of the comparison after each step. */
+/** Selects how strictly a {@link Twin} compares the implementation with the specification after each step. */
 public enum Compare {
     /** Results, states, invariants, hardware event monitors and the implementation's internal consistency. */
     STATE,
@@ -11,14 +11,15 @@ public enum Compare {
      * the design, the specification follows that choice.
      */
     REFINEMENT,
-    /** Only the results of steps, the kernel's own included. For seeded bugs. */
+    /** Only the results of steps, also those of the kernel's internal steps. Used for seeded bugs. */
     RESULTS,
     /**
-     * {@link #REFINEMENT}, and the {@link LivenessCheck} of the state after each step. For counterexamples of progress.
+     * {@link #REFINEMENT}, and the {@link LivenessCheck} of the state after each step. Used to replay a counterexample in
+     * which a call cannot finish or memory leaks.
      */
     PROGRESS;
 
-    /** Whether the specification adopts a design's choices. */
+    /** Whether a design may make its own legal choices, which the specification then follows. */
     public boolean refines() {
         return this == REFINEMENT || this == PROGRESS;
     }

@@ -173,7 +173,7 @@ public interface Design {
         return List.of();
     }
 
-    /** The words after "pagetwin" of the command that replays a file on this design. */
+    /** The pagetwin subcommand, with its options, that replays a file on this design. */
     default String replayCommand() {
         return "replay";
     }

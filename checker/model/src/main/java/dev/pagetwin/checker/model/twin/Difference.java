@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.twin.text.ObjectSymbols;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.guard.ExceptionText;
 import dev.pagetwin.checker.model.guard.LockRules;
-import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.impl.RepError;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +39,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
             return new Divergence(FailureClass.REPRESENTATION, step, List.of(inconsistency), broken);
         }
         List<Difference> differences =
-                new ArrayList<>(List.of(new Difference(StatePath.EXCEPTION, "none", Thrown.text(e))));
+                new ArrayList<>(List.of(new Difference(StatePath.EXCEPTION, "none", ExceptionText.stableText(e))));
         LockRules.Violation violation = LockRules.Violation.in(e);
         if (violation != null) {
             for (String order : violation.earlier()) {
@@ -85,13 +85,13 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
                         : differences.get(0).words());
     }
 
-    /** The implementation's result of the step if it differs from the specification's, otherwise {@code same}. */
-    public String implResult(String same) {
+    /** The implementation's result of the step if it differs from the specification's, otherwise {@code specResult}. */
+    public String implResult(String specResult) {
         return differences.stream()
                 .filter(Difference::isResult)
                 .map(Difference::impl)
                 .findFirst()
-                .orElse(same);
+                .orElse(specResult);
     }
 
     /** The broken properties, or the kind of failure if none is broken. Shorter than the {@link #summary}. */

@@ -1,8 +1,5 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.guard.BusyLock;
-import dev.pagetwin.checker.model.guard.HangDetector;
-import dev.pagetwin.checker.model.guard.StepGuard;
 import dev.pagetwin.checker.model.guard.StepListener;
 import dev.pagetwin.checker.model.twin.state.Abstraction;
 import dev.pagetwin.checker.model.twin.state.EventLog;
@@ -15,7 +12,6 @@ import dev.pagetwin.checker.model.twin.state.ResultDecoder;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.bulk.FastLoop;
-import dev.pagetwin.impl.mm.OtherCpu;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -23,9 +19,6 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.compound.Bulk;
-import dev.pagetwin.spec.op.compound.LockRace;
-import dev.pagetwin.spec.op.compound.PteRace;
-import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.refinement.Refinement;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
@@ -38,12 +31,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The implementation's side of a {@link Twin}: wraps a model kernel, runs steps on it, and reads its state in the
  * specification's types. This class only observes. The {@link StepChecker} decides what passes.
  *
- * <p>The <i>design</i> is the part of the kernel that manages memory tags, and may be a user's code. The
- * <i>monitors</i> are the specification's rules about a step's hardware events, such as PTE writes and TLB flushes.
- *
- * <p>A step may come with a <i>race</i>: during the step, another simulated CPU accesses a page or holds a lock.
- * <i>Saved tags</i> are the copy of a page's tags that is kept while the page is in swap. With <i>dynamic tag
- * storage</i>, a block of frames holds either tags or data, and the checker tracks which cache lines of it are dirty.
+ * <p>The <i>design</i> is the part of the kernel that manages memory tags, and may be a user's code. The work is done by
+ * {@link KernelStepRunner}, which runs a step, {@link EventLog}, which records the step's PTE writes, TLB flushes and
+ * other hardware events, and {@link Abstraction}, which reads the state.
  *
  * <p>Many methods take the specification's state as {@code spec}. They need it for two reasons: the kernel does not
  * know which values user space expects to read, so that record is copied from {@code spec}; and {@link Abstraction}
@@ -67,8 +57,7 @@ public final class Implementation {
     /** Records the hardware events of the running step. */
     private final EventLog log;
 
-    /** Runs the steps that are a whole system call over many pages. */
-    private final BulkCalls bulkCalls;
+    private final KernelStepRunner stepRunner;
 
     /** The decoded hardware events of the last step. */
     private List<HardwareEvent> events = List.of();
@@ -79,10 +68,7 @@ public final class Implementation {
     /** The check behind {@link #stall}. Created on first use. */
     private @Nullable LivenessCheck<Snapshot> liveness;
 
-    /** Whether the other CPU of the last race acted during the step, and not only after it. */
-    private boolean overlapped;
-
-    /** A state with its reference counts and leaked saved tags. */
+    /** A state of the kernel, with its reference counts and its leaks. */
     record Observed(Machine machine, Accounting accounting) {}
 
     /**
@@ -97,7 +83,7 @@ public final class Implementation {
         this.expectedCounts = new ReferenceCounts(bounds);
         this.ownProperties = kernel.designState() instanceof OwnProperties properties ? properties : OwnProperties.NONE;
         this.log = new EventLog(bounds, kernel.geometry(), rawPtes);
-        this.bulkCalls = new BulkCalls(kernel);
+        this.stepRunner = new KernelStepRunner(kernel, bounds, log, ownProperties);
         kernel.setListener(log);
     }
 
@@ -107,7 +93,7 @@ public final class Implementation {
     public Result run(Op op) {
         events = List.of();
         log.stepListener.stepBegins();
-        long resultCode = op instanceof Bulk bulk ? callBulk(bulk) : call(Binding.of(op), op);
+        long resultCode = op instanceof Bulk bulk ? stepRunner.runBulk(bulk) : call(Binding.of(op), op);
         log.stepListener.stepEnds();
         return decode(resultCode);
     }
@@ -119,50 +105,7 @@ public final class Implementation {
      * @param binding calls the kernel's method for this kind of operation
      */
     long call(Binding binding, Op op) {
-        // If the design has locks of its own, run the step inside a guard that checks how the design uses them.
-        StepGuard locks = ownProperties.locks();
-        return locks == null ? callWithRace(binding, op) : locks.inStep(() -> callWithRace(binding, op));
-    }
-
-    /** Runs a step together with its race, if it has one: a lock that is busy, or another CPU's access to a page. */
-    private long callWithRace(Binding binding, Op op) {
-        log.clear();
-        // Binding.ask() calls the kernel's method for the operation.
-        if (!(op instanceof Raced raced)) {
-            return binding.ask(kernel, op);
-        }
-        if (raced.race() instanceof LockRace busy) {
-            // Run the step while another CPU appears to hold a lock that the design tries to take.
-            return BusyLock.during(busy, log.stepListener, () -> binding.ask(kernel, op));
-        }
-        // The other CPU makes its access just before one of the step's reads or writes of a PTE. beforeWrite() and
-        // number() say which read or write.
-        PteRace race = (PteRace) raced.race();
-        OtherCpu otherCpu =
-                kernel.otherCpu(race.access(), race.mm().index(), race.va().index(), race.beforeWrite(), race.number());
-        // Start counting, to catch a step that loops for ever.
-        HangDetector.begin(kernel.geometry());
-        long resultCode = otherCpu.raceWith(() -> binding.ask(kernel, op));
-        overlapped = otherCpu.overlapped();
-        return resultCode;
-    }
-
-    /**
-     * Runs a bulk call, which is a whole system call over many pages. The call runs without a listener, and so reports
-     * no hardware events. A listener would turn off the kernel's fast loops, its shortcuts for whole ranges, and the
-     * call is meant to test these loops. The monitors only judge single steps anyway.
-     */
-    private long callBulk(Bulk call) {
-        // A machine with dynamic tag storage keeps its listener. The kernel uses no fast loops there, and the log needs
-        // the events to track the dirty cache lines.
-        boolean hasDynamicTagStorage = !bounds.regions().isEmpty();
-        kernel.setListener(hasDynamicTagStorage ? log : null);
-        try {
-            return bulkCalls.run(call);
-        } finally {
-            kernel.setListener(log);
-            log.clear();
-        }
+        return stepRunner.run(binding, op);
     }
 
     /** Decodes the result of the last {@link #call}, and its {@link #events}. */
@@ -221,7 +164,7 @@ public final class Implementation {
         return abstraction.machine(spec);
     }
 
-    /** The current reference counts and leaked saved tags. */
+    /** The current reference counts, and the tags that were saved for swap and have leaked. */
     public Accounting accounting(Machine spec) {
         return abstraction.accounting(spec);
     }
@@ -260,7 +203,8 @@ public final class Implementation {
     }
 
     /**
-     * A cheaper comparison, of dynamic tag storage only: which pages have storage, and how many pages use each block.
+     * A cheaper comparison, only of the memory that is reserved for tags on demand (dynamic tag storage): which pages
+     * have storage, and how many pages use each block.
      */
     boolean matchesTagStorage(Machine spec) {
         updateExpectedCounts(spec);
@@ -287,7 +231,6 @@ public final class Implementation {
         if (observed.machine().equals(spec) && observed.accounting().equals(expected)) {
             return List.of();
         }
-        // ReportedMachine is the state in the form that reports show. TreeDiff compares two objects field by field.
         List<Difference> differences =
                 new ArrayList<>(TreeDiff.between(ReportedMachine.of(spec), ReportedMachine.of(observed.machine())));
         differences.addAll(TreeDiff.between(expected, observed.accounting()));
@@ -357,10 +300,11 @@ public final class Implementation {
     }
 
     /**
-     * Whether the last step and its race really overlapped. A race names its moment by a number, such as "before the
-     * second write to this PTE". False means that this moment never came, so a search need not try a higher number.
+     * Whether another CPU has really made its access during the last step. A race names its moment by a number, such
+     * as "before the second write to this PTE". False means that this moment never came, so a search need not try a
+     * higher number.
      */
     public boolean raceOverlapped() {
-        return overlapped;
+        return stepRunner.raceOverlapped();
     }
 }

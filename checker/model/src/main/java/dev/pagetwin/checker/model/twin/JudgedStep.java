@@ -11,17 +11,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * What the {@link StepChecker} has decided about a step.
  *
  * @param outcome the specification's result and state, with the design's choices unless the step has failed
- * @param differs whether the step has passed by another choice than the reference's
+ * @param differs whether the step has passed, but by another legal choice than the reference
+ *     implementation's
  * @param divergence the failure, or null
  */
 public record JudgedStep(
         Outcome outcome, boolean differs, @Nullable Divergence divergence) {
-    static JudgedStep passed(Result result, Machine after, boolean differs) {
-        return new JudgedStep(new Outcome(result, after), differs, null);
+    static JudgedStep passed(Result result, Machine after, boolean differsFromReference) {
+        return new JudgedStep(new Outcome(result, after), differsFromReference, /* divergence= */ null);
     }
 
     static JudgedStep failed(Outcome allowed, Divergence divergence) {
-        return new JudgedStep(allowed, /* differs= */ false, divergence);
+        return new JudgedStep(allowed, /* differsFromReference= */ false, divergence);
     }
 
     /**
@@ -30,11 +31,12 @@ public record JudgedStep(
      * @param number the step's number, from 1
      */
     JudgedStep failedBy(List<Difference> further, int number) {
-        Divergence own = divergence;
+        Divergence ownFailure = divergence;
         List<Difference> differences = new ArrayList<>(further);
-        if (own != null) {
-            differences.addAll(own.differences());
+        if (ownFailure != null) {
+            differences.addAll(ownFailure.differences());
         }
-        return failed(outcome, Divergence.of(number, differences, own == null ? List.of() : own.broken()));
+        List<String> broken = ownFailure == null ? List.of() : ownFailure.broken();
+        return failed(outcome, Divergence.of(number, differences, broken));
     }
 }

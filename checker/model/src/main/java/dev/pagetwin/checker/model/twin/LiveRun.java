@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Bounds;
@@ -24,10 +24,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code Cleanup} read everything back and free it. A run is over at its first failure or at its step limit, and then
  * ignores further steps.
  *
- * <p>The implementation is a small kernel with a <i>design</i>, the scheme for managing memory tags that is under test.
- * pagetwin has built-in designs, among them the <i>reference implementation</i>, and a user can write another. A
- * <i>divergence</i> is a failed check: the two sides differ, or the state breaks an <i>invariant</i>, a rule that must
- * hold in every state. The specification <i>rejects</i> a step whose precondition, its <i>guard</i>, does not hold.
+ * <p>The implementation is a small kernel with a {@link Design}, the scheme for managing memory tags that is under test.
+ * A step fails with a {@link Divergence} if the two sides differ, or if the state breaks an invariant.
  *
  * <p>This class also decides how thoroughly each step is checked:
  *
@@ -105,8 +103,7 @@ public final class LiveRun {
      * @param bounds the size and features of the machine
      * @param compare what is compared after each step
      * @throws NotApplicable if the design does not apply to such a machine, or throws while it boots there
-     * @throws UnshrunkFailure if the reference implementation crashes. That exception reports a failure whose steps
-     *     were not shrunk to a minimal example
+     * @throws UnshrunkFailure if the reference implementation crashes
      */
     public static LiveRun boot(Bounds bounds, Design design, Compare compare) throws NotApplicable {
         String skipReason = design.skipReason(bounds);
@@ -120,7 +117,7 @@ public final class LiveRun {
         } catch (RuntimeException | LinkageError e) {
             // rethrow() throws if the exception means that pagetwin lacks a feature. Otherwise the design is to blame.
             Unsupported.rethrow(e);
-            throw new NotApplicable("the design does not boot within these bounds, " + Thrown.describe(e));
+            throw new NotApplicable("the design does not boot within these bounds, " + ThrowSites.describe(e));
         }
     }
 
@@ -215,16 +212,13 @@ public final class LiveRun {
 
     /** Runs one step with the checks that the settings ask for. Returns the same as {@link #take}. */
     private boolean step(Op op) {
-        // Tell the watchdog how to report this run if the step never returns.
         Watchdog.follow(this::reportHang);
         opsAndProbes.add(op);
         int stepNumber = ops.size() + 1;
         skippedComparison = !comparesAtStep.test(stepNumber);
         if (skippedComparison) {
-            // Without the comparison of the whole states.
             twin.stepBriefly(op);
         } else if (skipsInvariantsWhileEqual) {
-            // Without the state invariants, as long as both sides are in exactly the same state.
             twin.stepQuickly(op);
         } else {
             twin.step(op);
@@ -268,8 +262,11 @@ public final class LiveRun {
     public void probe(Op op) {
         Rejection reason = op.guard(machine());
         if (reason != null && !isOver() && allows(op)) {
-            QuickChecks checks = probeChecks == null ? new QuickChecks(twin.implementation()) : probeChecks;
-            probeChecks = checks;
+            QuickChecks checks = probeChecks;
+            if (checks == null) {
+                checks = new QuickChecks(twin.implementation());
+                probeChecks = checks;
+            }
             // A probe runs the design, and so can hang like a step.
             Watchdog.follow(this::reportHang);
             opsAndProbes.add(op);
@@ -355,36 +352,14 @@ public final class LiveRun {
     }
 
     /**
-     * Replays a failed run on a new kernel, with more checks, to find the first step that is wrong. The steps are tried
-     * alone first, and then with the probes.
+     * Replays a failed run on a new kernel, with more checks, to find the first step that is wrong.
      *
      * @return the replay, which has a divergence
      * @throws Unsupported if a user's design does not fail again
      * @throws UnshrunkFailure if a built-in design does not fail again
      */
     public Run replayFailure(Design design) {
-        for (List<Op> steps : List.of(ops, opsAndProbes)) {
-            Run replay = Run.of(machine().bounds(), design, twin.comparison(), steps);
-            if (replay.divergence() != null) {
-                return replay;
-            }
-        }
-        // Neither replay has failed, so something is not deterministic. If the design is a user's, notRepeated()
-        // returns an exception that tells the user so. If the design is built in, it returns a NotRepeated, which means
-        // a bug in pagetwin. The rest of this method reports that bug, with the steps as they ran.
-        RuntimeException notRepeated = design.notRepeated();
-        if (!(notRepeated instanceof NotRepeated)) {
-            throw notRepeated;
-        }
-        List<Op> steps = probeFailed ? opsAndProbes : ops;
-        Divergence seen = divergence();
-        if (seen == null) {
-            // Only a probe has failed, and a probe records no details. So just say that the specification has
-            // "rejected" as its result, and the implementation has "another". No invariant is broken.
-            Difference wrongResult = new Difference("result", "rejected", "another");
-            seen = Divergence.of(steps.size(), List.of(wrongResult), /* broken= */ List.of());
-        }
-        throw UnshrunkFailure.notRepeated(design, machine().bounds(), twin.comparison(), steps, seen);
+        return new FailureReplay(twin, opsAndProbes, probeFailed).replayOn(design);
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
+import dev.pagetwin.checker.model.guard.ExceptionText;
 import dev.pagetwin.checker.model.twin.steps.Remaining;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -145,7 +146,6 @@ public final class LivenessCheck<S extends Object> {
                     return null;
                 }
                 idleStates.add(visit.state);
-                // Remaining.total() measures how much is left to tear down.
                 Op next = Teardown.next(visit.machine);
                 // Stop if teardown is complete, or if its last step has freed nothing.
                 if (next == null || Remaining.total(visit.machine) >= remainingBeforeLastStep) {
@@ -162,17 +162,16 @@ public final class LivenessCheck<S extends Object> {
     }
 
     /**
-     * The stall for an exception that the implementation has thrown during the check. Like the other stalls, it has a
-     * {@link Difference}, whose three arguments are what was looked at, what was expected, and what was found.
+     * The stall for an exception that the implementation has thrown during the check.
      *
      * @param afterSteps the result of {@link #describeStepsTo}
      */
     private Stall exceptionStall(Liveness broken, String afterSteps, Throwable e) {
-        String outcome = Thrown.ABORTED_BY + Thrown.text(Thrown.caught(e));
+        String outcome = ExceptionText.ABORTED_BY + ExceptionText.stableText(CaughtExceptions.findRealFailure(e));
         return new Stall(
                 broken,
-                new Difference("next steps" + afterSteps, "completed", outcome),
-                /* proven= */ true,
+                new Difference("next steps" + afterSteps, /* spec= */ "completed", /* impl= */ outcome),
+                /* isProven= */ true,
                 lastAttempt.get());
     }
 
@@ -260,7 +259,7 @@ public final class LivenessCheck<S extends Object> {
         }
         StatePath place = StatePath.named(StatePath.MEMORY_IN_USE + describeStepsTo(visit));
         Difference difference = new Difference(place, "none", String.join(", ", left));
-        return new Stall(Liveness.TEARDOWN_FREES_ALL, difference, /* proven= */ true, stepsTo(visit, /* next= */ null));
+        return new Stall(Liveness.TEARDOWN_FREES_ALL, difference, /* isProven= */ true, stepsTo(visit, /* next= */ null));
     }
 
     /** The steps from the checked state to this one, as in " after munmap, zap". */

@@ -13,7 +13,7 @@ public final class ModelSize {
     /** A comparison of so many entries costs about as much as a step. */
     private static final int ENTRIES_PER_STEP = 8;
 
-    /** The same for steps that change a whole contpte block. */
+    /** A comparison of so many entries costs about as much as a step that changes a whole contpte block. */
     private static final int ENTRIES_PER_BATCHED_STEP = 64;
 
     /** A replay of up to so many steps compares the states after each. Only stress runs are longer. */
@@ -33,9 +33,11 @@ public final class ModelSize {
 
     /** The number of steps between two comparisons, chosen so that comparing takes about as long as stepping. */
     public static int stepsPerComparison(Bounds bounds) {
-        return bounds.cont() == 0
-                ? ENTRIES_PER_STEP + entries(bounds) / ENTRIES_PER_STEP
-                : 1 + entries(bounds) / ENTRIES_PER_BATCHED_STEP;
+        boolean hasContpte = bounds.cont() != 0;
+        if (hasContpte) {
+            return 1 + entries(bounds) / ENTRIES_PER_BATCHED_STEP;
+        }
+        return ENTRIES_PER_STEP + entries(bounds) / ENTRIES_PER_STEP;
     }
 
     /** Whether a replay of {@code length} steps compares the whole states after the step with this number. */

@@ -26,8 +26,7 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Evaluates the specification's rules, and returns the names of those that are broken. There are three kinds, each with
- * its own {@code judge} method:
+ * Evaluates the specification's rules, and returns the names of those that are broken. There are three kinds:
  *
  * <ul>
  *   <li>state invariants, which look at one state;
@@ -95,13 +94,16 @@ public final class Oracle {
 
     /** The names of the violated invariants, assuming correct reference counts. */
     public List<String> judge(Machine m) {
-        ReferenceCounts counts = referenceCounts == null ? new ReferenceCounts(m.bounds()) : referenceCounts;
-        referenceCounts = counts;
+        ReferenceCounts counts = referenceCounts;
+        if (counts == null) {
+            counts = new ReferenceCounts(m.bounds());
+            referenceCounts = counts;
+        }
         counts.count(m);
         return judge(m, counts.accounting());
     }
 
-    /** The names of the violated invariants. */
+    /** The names of the state invariants that a state with these reference counts violates. */
     public List<String> judge(Machine m, Accounting accounting) {
         if (m == lastState && Objects.equals(accounting, lastAccounting)) {
             // The verdict is cached. Count the hits as if the rules had run again.
@@ -135,15 +137,15 @@ public final class Oracle {
     private List<String> judgeStateRules(Machine m, Accounting accounting, boolean includesSlowRules) {
         List<String> broken = new ArrayList<>();
         for (int rule = 0; rule < STATE_RULES.length; rule++) {
-            int i = STATE_RULE_INDICES[rule];
+            int invariant = STATE_RULE_INDICES[rule];
             Checks checks = new Checks();
-            if (includesSlowRules || !needsHolderCounts(Invariants.ALL.get(i))) {
+            if (includesSlowRules || !needsHolderCounts(Invariants.ALL.get(invariant))) {
                 STATE_RULES[rule].judge(m, accounting, checks);
             }
-            lastHits[i] = checks.reached();
-            invariantHits[i] += lastHits[i];
+            lastHits[invariant] = checks.reached();
+            invariantHits[invariant] += lastHits[invariant];
             if (!checks.broken().isEmpty()) {
-                broken.add(Invariants.ALL.get(i).name());
+                broken.add(Invariants.ALL.get(invariant).name());
             }
         }
         return broken;
@@ -173,13 +175,13 @@ public final class Oracle {
         }
         Checks checks = new Checks();
         for (int rule = 0; rule < STEP_RULES.length; rule++) {
-            int i = STEP_RULE_INDICES[rule];
+            int invariant = STEP_RULE_INDICES[rule];
             STEP_RULES[rule].judge(step, checks);
             if (checks.reached() > 0) {
-                invariantHits[i] += checks.reached();
-                applied.accept(i);
+                invariantHits[invariant] += checks.reached();
+                applied.accept(invariant);
                 if (!checks.broken().isEmpty()) {
-                    broken.add(Invariants.ALL.get(i).name());
+                    broken.add(Invariants.ALL.get(invariant).name());
                 }
                 // This rule has written to the Checks object, so the next rule needs a new object. Most rules do not
                 // apply and leave the object empty, so it can be reused after them.

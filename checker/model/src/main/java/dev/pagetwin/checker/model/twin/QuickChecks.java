@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.guard.HangDetector;
-import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.checker.model.twin.state.Abstraction;
 import dev.pagetwin.checker.model.twin.state.EventLog;
 import dev.pagetwin.checker.model.twin.state.ResultDecoder;
@@ -27,9 +27,7 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  *
  * <p>The <em>design</em> is the scheme for managing memory tags that is under test, and {@code spec} is always the
  * specification's state. A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and
- * TLB flushes. A monitor <em>applies</em> to a step if the step has events of the kind that it judges. An
- * <em>invariant</em> is a rule about a state. The design's <em>own properties</em> are further rules that its author
- * has added. In a <em>race</em>, another simulated CPU accesses a page in the middle of the step.
+ * TLB flushes. A monitor <em>applies</em> to a step if the step has events of the kind that it judges.
  */
 public final class QuickChecks {
     /** The entry in the {@code reasons} of {@link #rejectsAlike} for an operation that the specification accepts. */
@@ -86,7 +84,7 @@ public final class QuickChecks {
             // Without events, no monitor applies.
             return log.isEmpty() ? NO_MONITOR_APPLIED : monitors.judge(before, log);
         } catch (Throwable e) {
-            lastFailure = Thrown.caught(e);
+            lastFailure = CaughtExceptions.findRealFailure(e);
             return WRONG;
         }
     }
@@ -108,14 +106,15 @@ public final class QuickChecks {
     public Race race(Raced op, Machine before) {
         try {
             Result answer = ResultDecoder.decode(run(Binding.of(op), op));
-            // First judge the step's own events, and then the other CPU's. oracle.judge() returns the violations.
+            // First judge the step's own events, and then the other CPU's.
             boolean monitorsHold = monitors.judge(before, log) != WRONG
                     && oracle.judge(before, log.raceEvents()).isEmpty();
-            return new Race(answer, monitorsHold ? oracle.monitorsMet() : WRONG, log.mark(), impl.raceOverlapped());
+            int appliedMonitors = monitorsHold ? oracle.monitorsMet() : WRONG;
+            return new Race(answer, appliedMonitors, log.mark(), impl.raceOverlapped());
         } catch (Throwable e) {
-            lastFailure = Thrown.caught(e);
+            lastFailure = CaughtExceptions.findRealFailure(e);
             // WRONG makes the caller ask for the full check, so the other values are only placeholders.
-            return new Race(Result.OK, WRONG, /* mark= */ null, /* overlapped= */ false);
+            return new Race(Result.OK, WRONG, /* hardwareUpdate= */ null, /* overlapped= */ false);
         }
     }
 
@@ -127,7 +126,7 @@ public final class QuickChecks {
         try {
             return ResultDecoder.isRejected(run(Binding.of(op), op), expected);
         } catch (Throwable e) {
-            lastFailure = Thrown.caught(e);
+            lastFailure = CaughtExceptions.findRealFailure(e);
             return false;
         }
     }
@@ -154,7 +153,7 @@ public final class QuickChecks {
             }
             return true;
         } catch (Throwable e) {
-            lastFailure = Thrown.caught(e);
+            lastFailure = CaughtExceptions.findRealFailure(e);
             return false;
         }
     }
@@ -189,7 +188,7 @@ public final class QuickChecks {
             kernel.checkRep();
             return impl.ownProperties().broken(spec).isEmpty();
         } catch (Throwable e) {
-            lastFailure = Thrown.caught(e);
+            lastFailure = CaughtExceptions.findRealFailure(e);
             return false;
         }
     }
@@ -205,7 +204,7 @@ public final class QuickChecks {
             return isExactlyIn(spec)
                     && oracle.judge(spec, impl.expectedAccounting(spec)).isEmpty();
         } catch (Throwable e) {
-            lastFailure = Thrown.caught(e);
+            lastFailure = CaughtExceptions.findRealFailure(e);
             return false;
         }
     }
@@ -223,7 +222,7 @@ public final class QuickChecks {
             kernel.checkRep();
             return impl.ownProperties().broken(spec).isEmpty();
         } catch (Throwable e) {
-            lastFailure = Thrown.caught(e);
+            lastFailure = CaughtExceptions.findRealFailure(e);
             return false;
         }
     }
@@ -238,7 +237,7 @@ public final class QuickChecks {
             kernel.checkCounts();
             return true;
         } catch (Throwable e) {
-            lastFailure = Thrown.caught(e);
+            lastFailure = CaughtExceptions.findRealFailure(e);
             return false;
         }
     }
@@ -251,7 +250,7 @@ public final class QuickChecks {
         try {
             return impl.adopted(spec);
         } catch (Throwable e) {
-            lastFailure = Thrown.caught(e);
+            lastFailure = CaughtExceptions.findRealFailure(e);
             return null;
         }
     }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.RacingAccess;
@@ -65,7 +65,8 @@ public final class RaceSweep {
      * that moment comes.
      */
     private @Nullable Raced firstFailure(List<Op> earlier, Machine before, Op op, PteRace first) {
-        for (PteRace race = first; ; race = race.at(/* countsWrites= */ false, race.number() + 1)) {
+        PteRace race = first;
+        while (true) {
             Raced raced = new Raced(op, race);
             QuickChecks quick = new QuickChecks(bootAndReplay(earlier), monitors);
             QuickChecks.Race run = quick.race(raced, before);
@@ -75,6 +76,7 @@ public final class RaceSweep {
             if (race.access() != RacingAccess.GUP || !run.overlapped()) {
                 return null;
             }
+            race = race.at(/* countsWrites= */ false, race.number() + 1);
         }
     }
 
@@ -108,9 +110,9 @@ public final class RaceSweep {
         try {
             steps.forEach(op -> impl.call(Binding.of(op), op));
         } catch (Throwable e) {
-            // These steps have passed before, so the design is not deterministic. caught() first rethrows an exception
-            // that only shows a limit of pagetwin, such as lack of memory.
-            Thrown.caught(e);
+            // These steps have passed before, so the design is not deterministic. But the next line first rethrows an
+            // exception that only shows a limit of pagetwin, such as lack of memory.
+            CaughtExceptions.findRealFailure(e);
             throw design.notRepeated();
         }
         return impl;

@@ -42,10 +42,7 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
      *     decide
      */
     private JudgedStep step(Op op, Machine before, int number, Function<Outcome, @Nullable Machine> checkState) {
-        // The strict comparison (STATE) has an extra check for rejected steps, which only the checker does. A guard
-        // returns null if the specification accepts the step.
-        boolean hasShortcut = compare == Compare.REFINEMENT || (compare == Compare.STATE && op.guard(before) == null);
-        if (!hasShortcut) {
+        if (!hasShortcut(op, before)) {
             return checker.step(op, before, number);
         }
         try {
@@ -65,6 +62,15 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
         } catch (Throwable e) {
             return checker.crashed(op.apply(before), e, number);
         }
+    }
+
+    private boolean hasShortcut(Op op, Machine before) {
+        if (compare == Compare.STATE) {
+            // This comparison has an extra check for rejected steps, which only the checker does.
+            boolean isAccepted = op.guard(before) == null;
+            return isAccepted;
+        }
+        return compare == Compare.REFINEMENT;
     }
 
     /**

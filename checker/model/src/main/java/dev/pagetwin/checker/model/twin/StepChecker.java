@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.LockRules;
 import dev.pagetwin.checker.model.guard.LostMemory;
-import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.checker.model.twin.Implementation.Observed;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.RepError;
@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Decides whether a step of an implementation agrees with the specification. For each step, it does this:
  *
  * <ol>
- *   <li>Run it on the implementation, and find the outcome that the specification has {@link Allowed}.
+ *   <li>Run it on the implementation, and pick the {@link Allowed} of the specification that fits it.
  *   <li>Observe the implementation's state.
  *   <li>Compare result and state: they must equal the allowed ones, or differ only as {@link Refinement} permits.
  *   <li>Check the invariants, the monitors, the design's own properties and the implementation's internal consistency.
@@ -35,16 +35,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Only this class fails a step. {@link RunShortcuts} and {@link QuickChecks} recognise common passing steps at less
  * cost, and leave all other steps to this class.
  *
- * <p>A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and TLB flushes. A
- * <em>promise</em> ({@link DesignPromise}) is something that every design must guarantee, whatever it chooses.
- * {@link Compare} selects how strict the comparison is: with {@code STATE} any difference fails, and with
- * {@code REFINEMENT} only a broken promise or property does. {@code PROGRESS} also checks that all calls can still
- * finish, and {@code RESULTS} compares only what the steps return.
- *
  * <p>The <em>design</em> is the scheme for managing memory tags that is under test. The specification leaves it some
- * <em>legal choices</em>, such as when to restore a page's tags. An {@link Allowed} is the specification's result and
- * state for a step, picked to fit what the implementation did where several outcomes are legal. A failed step has a
- * {@link Divergence}, which lists the differences and the names of the broken rules.
+ * <em>legal choices</em>, such as when to restore a page's tags. Whatever it chooses, it must keep each
+ * {@link DesignPromise}. A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and
+ * TLB flushes. {@link Compare} selects how strict the comparison is:
+ *
+ * <ul>
+ *   <li>{@code STATE}: any difference fails.
+ *   <li>{@code REFINEMENT}: only a broken promise, invariant or monitor fails.
+ *   <li>{@code PROGRESS}: like {@code REFINEMENT}, and all calls must still be able to finish.
+ *   <li>{@code RESULTS}: only what the steps return is compared.
+ * </ul>
  */
 public final class StepChecker {
     private final Implementation impl;
@@ -113,11 +114,11 @@ public final class StepChecker {
             @Nullable Op op, Machine before, Allowed allowed, Result answer, List<HardwareEvent> events, int number) {
         Machine spec = allowed.machine();
         if (compare == Compare.RESULTS && answer.equals(allowed.result())) {
-            return JudgedStep.passed(answer, spec, /* differs= */ false);
+            return JudgedStep.passed(answer, spec, /* differsFromReference= */ false);
         }
 
-        // refines() means that the design may make its own legal choices. Its tags are then read as they really are.
-        // Otherwise they are read with the differences that no program can see left out.
+        // A design that may make its own choices has its tags read as they really are. Otherwise the differences that
+        // no program can see are left out.
         Observed after = compare.refines() ? impl.observeActualTags(spec) : impl.observe(spec);
 
         List<String> broken = brokenInvariants(spec, after);
@@ -126,7 +127,6 @@ public final class StepChecker {
             Op taken = compare.refines() ? Refinement.chosen(op, answer) : op;
             broken.addAll(oracle.judge(new TakenStep(before, taken, answer, after.machine())));
         }
-        // The monitors, and then the properties that the design's author has added.
         broken.addAll(oracle.judge(before, events));
         broken.addAll(impl.ownProperties().broken(after.machine()));
         if (compare.refines()) {
@@ -138,18 +138,20 @@ public final class StepChecker {
             }
         }
 
-        boolean mustBeEqual = !compare.refines();
-        if (!broken.isEmpty()
-                || (mustBeEqual && !differences(allowed, answer, after).isEmpty())) {
+        if (!broken.isEmpty() || hasForbiddenDifference(allowed, answer, after)) {
             return JudgedStep.failed(
                     allowed.outcome(), Divergence.of(number, differences(allowed, answer, after), broken));
         }
         // Throws if the kernel's data structures are inconsistent.
         impl.kernel().checkRep();
-        // The step has passed. Note whether the design has made another choice than the specification.
-        boolean differs = allowed.byChoice() || !after.machine().equals(spec);
-        // The next step starts from the observed state. adopted() adds the extra dirty bits that hardware may set.
-        return JudgedStep.passed(answer, impl.adopted(after.machine()), differs);
+        boolean differsFromReference = allowed.byChoice() || !after.machine().equals(spec);
+        // The next step starts from the observed state.
+        return JudgedStep.passed(answer, impl.adopted(after.machine()), differsFromReference);
+    }
+
+    /** Whether the two sides differ, although the comparison leaves the design no choices. */
+    private boolean hasForbiddenDifference(Allowed allowed, Result answer, Observed after) {
+        return !compare.refines() && !differences(allowed, answer, after).isEmpty();
     }
 
     /** The differences in the result and, unless only results are compared, in the state. */
@@ -229,7 +231,7 @@ public final class StepChecker {
      * Fails a step in which the implementation has thrown, either while running the step or while its state was read.
      */
     JudgedStep crashed(Outcome specified, Throwable thrown, int number) {
-        Throwable failure = Thrown.caught(thrown);
+        Throwable failure = CaughtExceptions.findRealFailure(thrown);
         List<String> broken = compare.refines() ? List.of(propertyBrokenBy(failure)) : List.of();
         return JudgedStep.failed(specified, Divergence.thrown(number, failure, broken));
     }

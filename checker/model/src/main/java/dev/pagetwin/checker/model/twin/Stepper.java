@@ -19,7 +19,7 @@ import java.util.List;
  * @param <S> an immutable state; equal states have the same future
  */
 interface Stepper<S extends Object> {
-    /** The specification. It has no saved tags apart from those of its slots. */
+    /** Steps the specification, which cannot leak saved tags. */
     Stepper<Machine> SPECIFICATION = new Stepper<>() {
         @Override
         public Stepped<Machine> step(Machine state, Op op) {
@@ -49,7 +49,7 @@ interface Stepper<S extends Object> {
     /** Names the saved tags that have no owner, and the idle tag storage that cannot be reclaimed. */
     List<String> leakedTags(S state);
 
-    /** An implementation. Every method changes the kernel's state. */
+    /** Steps an implementation. Every method of the result changes the kernel's state. */
     static Stepper<Snapshot> of(Kernel kernel, Abstraction abstraction, Bounds bounds) {
         Machine boot = Machine.boot(bounds);
         return new Stepper<>() {

@@ -68,26 +68,27 @@ final class TreeDiff {
         if (Objects.equals(spec, impl)) {
             return;
         }
-        if (spec instanceof IdMap<?, ?> s && impl instanceof IdMap<?, ?> i) {
-            compareMaps(path, ENTRY_LABELS.getOrDefault(part.toString(), part.toString()), s, i);
+        if (spec instanceof IdMap<?, ?> specMap && impl instanceof IdMap<?, ?> implMap) {
+            String entryLabel = ENTRY_LABELS.getOrDefault(part.toString(), part.toString());
+            compareMaps(path, entryLabel, specMap, implMap);
             return;
         }
         List<Part> childPath = new ArrayList<>(path);
         childPath.add(part);
         // An id is a record too, but is shown as its symbol. Records of different types have no fields to compare.
         boolean isLeaf = spec instanceof Id || spec == null || impl == null || spec.getClass() != impl.getClass();
-        if (!isLeaf && spec instanceof Record s && impl instanceof Record i) {
-            compareRecords(childPath, s, i);
+        if (!isLeaf && spec instanceof Record specRecord && impl instanceof Record implRecord) {
+            compareRecords(childPath, specRecord, implRecord);
         } else {
             found.add(new Difference(new StatePath(childPath), ValueText.text(spec), ValueText.text(impl)));
         }
     }
 
-    /** Compares two maps for every possible key. An entry is labelled with {@code singular} and its key. */
-    private void compareMaps(List<Part> path, String singular, IdMap<?, ?> spec, IdMap<?, ?> impl) {
+    /** Compares two maps for every possible key. An entry is labelled with {@code entryLabel} and its key. */
+    private void compareMaps(List<Part> path, String entryLabel, IdMap<?, ?> spec, IdMap<?, ?> impl) {
         for (int i = 0; i < spec.universe().size(); i++) {
             String symbol = spec.universe().get(i).symbol();
-            compareValues(path, new Part(singular, symbol), value(spec, i), value(impl, i));
+            compareValues(path, new Part(entryLabel, symbol), value(spec, i), value(impl, i));
         }
     }
 

@@ -2,7 +2,9 @@ package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
+import dev.pagetwin.checker.model.guard.CodeOrigin;
+import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
@@ -111,10 +113,10 @@ public final class Twin {
             return new Implementation(design.boot(bounds), bounds);
         } catch (RuntimeException | LinkageError | AssertionError | StackOverflowError e) {
             // Only a crash in pagetwin's own implementation is wrapped. The caller handles the other exceptions.
-            if (isRefusal(e) || !Thrown.isByImplementation(e)) {
+            if (isRefusal(e) || !ThrowSites.isThrownByImplementation(e)) {
                 throw e;
             }
-            throw UnshrunkFailure.atBoot(design, bounds, compare, Thrown.caught(e));
+            throw UnshrunkFailure.atBoot(design, bounds, compare, CaughtExceptions.findRealFailure(e));
         }
     }
 
@@ -124,7 +126,7 @@ public final class Twin {
      */
     private static boolean isRefusal(Throwable e) {
         StackTraceElement[] frames = e.getStackTrace();
-        return e instanceof IllegalArgumentException && frames.length > 0 && Thrown.isOfImplementation(frames[0]);
+        return e instanceof IllegalArgumentException && frames.length > 0 && CodeOrigin.isInImplementation(frames[0]);
     }
 
     @Nullable
@@ -251,15 +253,22 @@ public final class Twin {
             throw new IllegalStateException("the run is over");
         }
         ops.add(op);
-        // A race is kept only under four conditions. The step without its race is not a bulk call. States are compared,
-        // since results would not show the effect. The other CPU can act in this state. And the specification accepts
-        // the step, in which case its guard returns null.
-        boolean canRace = op instanceof Raced raced
-                && !(raced.alone() instanceof Bulk)
-                && compare != Compare.RESULTS
-                && raced.race().isPossible(machine)
-                && op.guard(machine) == null;
-        return canRace ? op : Raced.without(op);
+        return op instanceof Raced raced && canRaceNow(raced) ? op : Raced.without(op);
+    }
+
+    private boolean canRaceNow(Raced raced) {
+        if (raced.alone() instanceof Bulk) {
+            return false;
+        }
+        if (compare == Compare.RESULTS) {
+            // The effect of a race shows only in the state.
+            return false;
+        }
+        return raced.race().isPossible(machine) && isAcceptedBySpecification(raced);
+    }
+
+    private boolean isAcceptedBySpecification(Op op) {
+        return op.guard(machine) == null;
     }
 
     /** Records the result of a judged step, tells the observer, and moves to the state after the step. */
@@ -267,7 +276,6 @@ public final class Twin {
         Result result = judged.outcome().result();
         results.add(result);
         observer.stepped(machine, op, result);
-        // differs() means that the design has made another legal choice than the reference implementation.
         if (judged.differs()) {
             observer.differed(op);
         }

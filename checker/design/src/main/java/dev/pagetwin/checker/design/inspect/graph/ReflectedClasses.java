@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.design.inspect.graph;
 
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CodeOrigin;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -55,11 +55,11 @@ public final class ReflectedClasses {
     public static boolean isLibrary(Class<?> type) {
         ClassLoader loader = type.getClassLoader();
         // pagetwin loads a design's libraries with a class loader of this name.
-        return loader != null && Thrown.LIBRARY_LOADER.equals(loader.getName());
+        return loader != null && CodeOrigin.LIBRARY_LOADER.equals(loader.getName());
     }
 
     /** Whether the class belongs to the user's design, and not to a library, pagetwin or the JDK. */
     public static boolean isUserClass(Class<?> type) {
-        return Thrown.isForeign(type);
+        return CodeOrigin.isInDesign(type);
     }
 }

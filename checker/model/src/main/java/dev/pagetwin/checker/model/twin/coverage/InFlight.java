@@ -36,9 +36,13 @@ public record InFlight(String name, Predicate<Machine> test) {
         boolean anyCall = m.mms().any(mm -> mm.call() != null);
         boolean anyLock = m.folios().any(Folio::locked);
         long active = 0;
-        for (int i = anyCall ? 0 : FIRST_LOCK; i < ALL.size(); i++) {
+        int firstToTest = anyCall ? 0 : FIRST_LOCK;
+        for (int i = firstToTest; i < ALL.size(); i++) {
             boolean isLock = i >= FIRST_LOCK && i < FIRST_OTHER;
-            if ((anyLock || !isLock) && ALL.get(i).test.test(m)) {
+            if (isLock && !anyLock) {
+                continue;
+            }
+            if (ALL.get(i).test.test(m)) {
                 active |= 1L << i;
             }
         }

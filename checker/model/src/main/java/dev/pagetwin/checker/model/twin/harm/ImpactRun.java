@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.twin.harm;
 
-import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -170,7 +170,7 @@ public final class ImpactRun {
                     HarmFinder.findHarm(before, impl.events(), now, impl.accounting(stateWithValidGhost), stores));
         } catch (Throwable e) {
             // The state is too corrupt to evaluate.
-            Thrown.caught(e);
+            CaughtExceptions.findRealFailure(e);
             return null;
         }
     }
@@ -244,7 +244,7 @@ public final class ImpactRun {
             }
         } catch (Throwable e) {
             // An implementation with corrupt state may throw anything.
-            Thrown.caught(e);
+            CaughtExceptions.findRealFailure(e);
         }
         return null;
     }
@@ -288,7 +288,7 @@ public final class ImpactRun {
             return RiskFinder.findRisk(beforeLastStep, twin.machine(), now, impl.accounting(now), stores, sameResult);
         } catch (Throwable e) {
             // The state is too corrupt to evaluate.
-            Thrown.caught(e);
+            CaughtExceptions.findRealFailure(e);
             return null;
         }
     }

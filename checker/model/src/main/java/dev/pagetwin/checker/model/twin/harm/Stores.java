@@ -98,8 +98,8 @@ public final class Stores {
     }
 
     /**
-     * Like {@code hasStoredContent}, but for a page of the shared file. Any process may have stored to that page at any address,
-     * so every store counts.
+     * Like {@code hasStoredContent}, but for a page of the shared file. Any process may have stored to that page at any
+     * address, so every store counts.
      */
     boolean explainSharedPage(Set<Kind> kinds, Content expected) {
         return explain(kinds, expected, write -> true);

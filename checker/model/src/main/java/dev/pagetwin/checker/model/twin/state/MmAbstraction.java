@@ -56,15 +56,18 @@ final class MmAbstraction {
             Pte actual = pte(mm, vaIndex);
             boolean pteAgrees = Objects.equals(actual, expected)
                     || Objects.equals(tolerateContpteBits(id, actual, expected, spec), expected);
-            if (!pteAgrees
-                    || !Objects.equals(vma(mm, vaIndex), specified.vmas().get(va))
-                    || !Objects.equals(pin(mm, vaIndex), specified.pins().get(va))
-                    || !Objects.equals(
-                            pmdMapping(mm, vaIndex, spec), specified.leaves().get(va))) {
+            if (!pteAgrees || !agreesOnVmaPinAndPmd(mm, va, specified, spec)) {
                 return false;
             }
         }
         return Objects.equals(call(mm), specified.call());
+    }
+
+    private boolean agreesOnVmaPinAndPmd(int mm, Va va, Mm specified, Machine spec) {
+        int index = va.index();
+        return Objects.equals(vma(mm, index), specified.vmas().get(va))
+                && Objects.equals(pin(mm, index), specified.pins().get(va))
+                && Objects.equals(pmdMapping(mm, index, spec), specified.leaves().get(va));
     }
 
     /** Builds the address space of a live process. */

@@ -24,6 +24,9 @@ import org.eclipse.collections.api.factory.Bags;
 public final class RaceWindows {
     private static final int NO_BLOCK = -1;
 
+    /** A race names its moment by counting the step's accesses to the PTE, from 1. */
+    private static final int FIRST_MOMENT = 1;
+
     private final Bounds bounds;
     private final PteAbstraction ptes;
     private final List<EventLog.PteWrite> writes;
@@ -56,7 +59,7 @@ public final class RaceWindows {
         for (RacingAccess access : RacingAccess.values()) {
             boolean matters = access == RacingAccess.GUP ? PteCodec.isValid(pte) : changesPte(access, pte);
             if (matters) {
-                races.add(new PteRace(access, mm, va, /* beforeWrite= */ true, 1));
+                races.add(new PteRace(access, mm, va, /* beforeWrite= */ true, FIRST_MOMENT));
             }
         }
     }
@@ -80,9 +83,9 @@ public final class RaceWindows {
             }
             if (PteCodec.isCont(write.was())) {
                 List<Va> block = PteRace.blockAround(bounds, write.va());
-                readers.add(new PteRace(RacingAccess.GUP, mm, block.get(0), /* beforeWrite= */ false, 1));
+                readers.add(new PteRace(RacingAccess.GUP, mm, block.get(0), /* beforeWrite= */ false, FIRST_MOMENT));
                 readers.add(
-                        new PteRace(RacingAccess.GUP, mm, block.get(block.size() - 1), /* beforeWrite= */ false, 1));
+                        new PteRace(RacingAccess.GUP, mm, block.get(block.size() - 1), /* beforeWrite= */ false, FIRST_MOMENT));
             }
         }
         windows.addAll(readers);

@@ -41,7 +41,6 @@ public final class ReferenceCounts {
     private final int[] references;
 
     private final int[] mappings;
-
     private final int[] users;
 
     /** For each frame, the first frame of its tag storage block, or {@link #NONE}. */
@@ -51,6 +50,7 @@ public final class ReferenceCounts {
     private final int[] storageUsers;
 
     private final BitSet blockStarts = new BitSet();
+
     /** All frames if the machine has dynamic tag storage, and otherwise empty. */
     private final List<Pfn> managed;
 
@@ -69,8 +69,8 @@ public final class ReferenceCounts {
         boolean hasDynamicTagStorage = m.managed();
         for (Pfn page : pages) {
             // block() is the block that stores a data page's tags. blockAround() is the block that contains a frame.
-            blocks[page.index()] =
-                    hasDynamicTagStorage && m.taggable(page) ? m.block(page).index() : NONE;
+            boolean hasStorageBlock = hasDynamicTagStorage && m.taggable(page);
+            blocks[page.index()] = hasStorageBlock ? m.block(page).index() : NONE;
             blockStarts.set(page.index(), Objects.equals(page, m.blockAround(page)));
         }
         managed = hasDynamicTagStorage ? pages : List.of();
@@ -132,7 +132,12 @@ public final class ReferenceCounts {
     private void countFolio(Pfn head, Folio folio) {
         Arrays.fill(heads, head.index(), head.index() + folio.pages(), head.index());
         // The swap cache holds one reference for each page, and whoever has locked the folio holds one.
-        references[head.index()] += (folio.cached() ? folio.pages() : 0) + (folio.locked() ? 1 : 0);
+        if (folio.cached()) {
+            references[head.index()] += folio.pages();
+        }
+        if (folio.locked()) {
+            references[head.index()]++;
+        }
     }
 
     private void countFileEntry(FileEntry entry) {

@@ -70,7 +70,14 @@ final class SwapAbstraction {
      */
     Map<SlotId, ReportedMachine.Slot> differingSlots(Machine spec) {
         Map<SlotId, ReportedMachine.Slot> differing = new HashMap<>();
-        // The slots that swap PTEs refer to.
+        compareSlotsOfSwapPtes(spec, differing);
+        compareSlotsOfShmem(spec, differing);
+        compareSlotStates(spec, differing);
+        return differing;
+    }
+
+    /** Compares the content of the slots that swap PTEs refer to. */
+    private void compareSlotsOfSwapPtes(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         for (int mm = 0; mm < bounds.mms(); mm++) {
             for (int va = 0; view.alive(mm) && va < bounds.vas(); va++) {
                 if (PteCodec.isSwap(view.rawPte(mm, va)) && view.pteSwap(mm, va) && isInUse(view.pteSlot(mm, va))) {
@@ -80,7 +87,10 @@ final class SwapAbstraction {
                 }
             }
         }
-        // The slots that the shmem file refers to.
+    }
+
+    /** Compares the content of the slots that the shmem file refers to. */
+    private void compareSlotsOfShmem(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         for (int offset = 0; offset < bounds.offsets(); offset++) {
             int slot = view.fileSlot(offset);
             if (isInUse(slot)) {
@@ -88,7 +98,10 @@ final class SwapAbstraction {
                 compareSavedContent(hasTags, SlotId.of(slot), spec, differing);
             }
         }
-        // The state of every slot. A slot that is not in use must be empty.
+    }
+
+    /** Compares the state of every slot. A slot that is not in use must be empty. */
+    private void compareSlotStates(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         for (SlotId id : bounds.slotIds()) {
             SlotState state = view.slotState(id.index());
             Slot specified = spec.slot(id);
@@ -100,7 +113,6 @@ final class SwapAbstraction {
                 differing.putIfAbsent(id, new ReportedMachine.Slot(state, content));
             }
         }
-        return differing;
     }
 
     private boolean isInUse(int slot) {
@@ -127,15 +139,15 @@ final class SwapAbstraction {
         int cached = view.cachedAt(slot.index());
         boolean isInSwapCache = cached >= 0;
         // A cached page holds the data, so the slot's data counts as 0. The tags are still the specified tags.
-        Page data = specified.withData(isInSwapCache ? 0 : view.slotData(slot.index()));
+        Page content = specified.withData(isInSwapCache ? 0 : view.slotData(slot.index()));
         if (isInSwapCache && view.tagState(cached) == TagState.TAGGED) {
             // The page in the swap cache holds the tags, so saved ones are optional.
-            return data;
+            return content;
         }
         if (hasTags && specified.tagged() && specified.tags().are(tags)) {
             // The saved tags are right. Reuse the specification's object if the data is right too.
-            return data.equals(specified) ? specified : data;
+            return content.equals(specified) ? specified : content;
         }
-        return hasTags ? data.withTags(Tags.of(tags)) : data.withoutTags(TagState.UNTAGGED);
+        return hasTags ? content.withTags(Tags.of(tags)) : content.withoutTags(TagState.UNTAGGED);
     }
 }

@@ -91,7 +91,10 @@ public final class Remaining {
             Va next = mremap.next();
             // While PTEs move, the work falls as the next address rises. When no PTEs are moving, next is null, and the
             // work is higher than at any address.
-            return 2 + vas + (next == null ? 1 + mm.ptes().size() : -next.index());
+            if (next == null) {
+                return 3 + vas + mm.ptes().size();
+            }
+            return 2 + vas - next.index();
         } else if (call instanceof Call.SwappingIn fault) {
             // A swap-in without a page needs one more step, to read the page.
             return fault.page() == null ? 3 : 2;

@@ -84,7 +84,10 @@ public record StepGroups(List<Integer> firstSteps, int overlaps) {
             int first = work == null ? step : inProgress.getOrDefault(work, step);
             // The call is resumed if it began earlier, and the previous step belongs to another call.
             boolean isResumed = first != step && firstSteps.get(step - 1) != first;
-            overlaps += (isResumed ? 1 : 0) + countSuspendedCalls(first, inProgress);
+            if (isResumed) {
+                overlaps++;
+            }
+            overlaps += countSuspendedCalls(first, inProgress);
             firstSteps.add(first);
 
             Machine after = ops.get(step).apply(before).machine();

@@ -19,7 +19,8 @@ public final class RunLengths {
     }
 
     /**
-     * The run-length encoding, such as {@code 0*255 a}. If that is cut, a hash of all values tells unequal rows apart.
+     * The run-length encoding of a row, such as {@code 0*255 a}. If the row has too many runs to show, the text ends
+     * with a hash of all values, so that unequal rows look different.
      */
     public static String of(int length, IntFunction<Object> values) {
         StringJoiner text = new StringJoiner(" ");
@@ -30,7 +31,8 @@ public final class RunLengths {
             while (to < length && values.apply(to).equals(value)) {
                 to++;
             }
-            text.add(value + (to - from == 1 ? "" : "*" + (to - from)));
+            int repeats = to - from;
+            text.add(repeats == 1 ? String.valueOf(value) : value + "*" + repeats);
             from = to;
         }
         if (from < length) {

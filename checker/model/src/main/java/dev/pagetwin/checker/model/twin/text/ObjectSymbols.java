@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.twin;
+package dev.pagetwin.checker.model.twin.text;
 
 import java.util.LinkedHashSet;
 import java.util.Set;

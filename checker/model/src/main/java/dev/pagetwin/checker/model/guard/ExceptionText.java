@@ -1,0 +1,42 @@
+package dev.pagetwin.checker.model.guard;
+
+/**
+ * Describes an exception of the code under test in one line, for reports and counterexample files.
+ *
+ * <p>Once an exception such as a {@code NullPointerException} is frequent, JIT-compiled code throws it without a
+ * message. So the {@link #stableText} of such an exception is only its class name, which is the same in every run.
+ */
+public final class ExceptionText {
+    /** Precedes the text of an exception that ends a progress check, which tests that all calls can finish. */
+    public static final String ABORTED_BY = "aborted by ";
+
+    private ExceptionText() {}
+
+    /** The exception's text for a counterexample file, independent of JIT state. */
+    public static String stableText(Throwable e) {
+        if (e instanceof LockRules.Violation violation) {
+            return violation.brief();
+        }
+        if (e instanceof HangDetector.Hang) {
+            return firstLineOfMessage(e);
+        }
+        return isThrownByJvm(e) ? e.getClass().getSimpleName() : typeAndMessage(e);
+    }
+
+    static String typeAndMessage(Throwable e) {
+        return e.getClass().getSimpleName() + (e.getMessage() == null ? "" : ": " + firstLineOfMessage(e));
+    }
+
+    static String firstLineOfMessage(Throwable e) {
+        return String.valueOf(e.getMessage()).lines().findFirst().orElse("");
+    }
+
+    /** Whether the JVM throws this exception implicitly; if so, JIT-compiled code may omit its message. */
+    static boolean isThrownByJvm(Throwable e) {
+        return e instanceof ArrayIndexOutOfBoundsException
+                || e instanceof NullPointerException
+                || e instanceof ArithmeticException
+                || e instanceof ArrayStoreException
+                || e instanceof ClassCastException;
+    }
+}

@@ -1,0 +1,103 @@
+package dev.pagetwin.checker.model.guard;
+
+import dev.pagetwin.checker.model.guard.LockRules.Order;
+import dev.pagetwin.checker.model.guard.LockRules.Taken;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Holds the lock orders that {@link LockRules} has seen, and finds the cycles among them. Tasks that run the orders of
+ * a cycle at once could deadlock.
+ *
+ * <p>An example is "B under A" (B was taken while A was held) together with "A under B". A cycle is harmless if two of
+ * its orders were taken under a common lock, because that lock keeps the two from running at once.
+ */
+final class LockOrderGraph {
+    /** The distinct orders that were recorded so far. */
+    private final List<Order> orders = new ArrayList<>();
+
+    /** Whether an order with these locks is recorded, whichever source lines have taken them. */
+    boolean contains(List<Taken> held, Taken next) {
+        return orders.stream().anyMatch(known -> hasSameLocks(known, held, next));
+    }
+
+    private static boolean hasSameLocks(Order known, List<Taken> held, Taken next) {
+        if (!known.next().lock().equals(next.lock()) || known.held().size() != held.size()) {
+            return false;
+        }
+        for (int i = 0; i < held.size(); i++) {
+            Taken heldThen = known.held().get(i);
+            Taken heldNow = held.get(i);
+            if (!heldThen.lock().equals(heldNow.lock()) || heldThen.shared() != heldNow.shared()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** The cycle that a new order would close, beginning with that order; null if there is none. */
+    @Nullable
+    List<Order> findCycle(Order newOrder) {
+        List<Order> chain = new ArrayList<>(List.of(newOrder));
+        return extendToCycle(chain) ? chain : null;
+    }
+
+    /**
+     * Searches depth first for a deadlock. Each order in {@code chain} stands for one task, which waits for a lock that
+     * the next task holds. The search appends recorded orders until the last task waits for a lock of the first task.
+     *
+     * @return whether such a cycle exists; {@code chain} then holds it
+     */
+    private boolean extendToCycle(List<Order> chain) {
+        Object wanted = chain.get(chain.size() - 1).next().lock();
+        boolean isHeldByFirstTask = chain.size() > 1 && chain.get(0).findHeld(wanted) != null;
+        if (isHeldByFirstTask) {
+            return true;
+        }
+        for (Order holder : orders) {
+            // The next task must hold the wanted lock, and must be able to run at the same time as all tasks so far.
+            if (holder.findHeld(wanted) != null
+                    && !chain.contains(holder)
+                    && chain.stream().noneMatch(earlier -> excludeEachOther(holder, earlier))) {
+                chain.add(holder);
+                if (extendToCycle(chain)) {
+                    return true;
+                }
+                chain.remove(chain.size() - 1);
+            }
+        }
+        return false;
+    }
+
+    /** Whether two orders hold the same lock, and not both as readers. Two tasks then cannot run them at once. */
+    private static boolean excludeEachOther(Order first, Order second) {
+        for (Taken inFirst : first.held()) {
+            Taken inSecond = second.findHeld(inFirst.lock());
+            if (inSecond != null && !(inFirst.shared() && inSecond.shared())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    void add(Order order) {
+        orders.add(order);
+    }
+
+    List<Order> orders() {
+        return List.copyOf(orders);
+    }
+
+    void replaceAll(List<Order> saved) {
+        orders.clear();
+        orders.addAll(saved);
+    }
+
+    /** Forgets the orders that have a lock whose memory is freed. */
+    void forget(Predicate<Object> isFreed) {
+        orders.removeIf(order -> isFreed.test(order.next().lock())
+                || order.held().stream().anyMatch(taken -> isFreed.test(taken.lock())));
+    }
+}

@@ -1,0 +1,168 @@
+package dev.pagetwin.checker.model.guard;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Finds the source line at which an exception was thrown, in a user's <em>design</em> (the code under test) or in
+ * pagetwin's reference implementation. A report shows that line, as in {@code MyTags.java:31, in swapRestore}.
+ *
+ * <p>Once an exception such as a {@code NullPointerException} is frequent, JIT-compiled code throws it without a stack
+ * trace. So this class also remembers the last known line for the text of each exception.
+ */
+public final class ThrowSites {
+    /** A line that is on the stack this often is part of a recursion. */
+    private static final int MIN_FRAMES_OF_RECURSION = 8;
+
+    /** How many stack frames are shown for an exception of the reference implementation. */
+    private static final int IMPLEMENTATION_FRAMES = 4;
+
+    /** Where each exception was last thrown, by its {@link ExceptionText#stableText}. */
+    private static final Map<String, ThrowSite> LAST_SITES = new ConcurrentHashMap<>();
+
+    /**
+     * Where an exception was thrown.
+     *
+     * @param location the file and line, and the method unless the exception ends an endless loop
+     * @param inDesign whether the line is in a user's design
+     * @param isEndlessLoop whether the code did not throw by itself, but was aborted because it ran for too long
+     */
+    public record ThrowSite(String location, String message, boolean inDesign, boolean isEndlessLoop) {
+        /** The location and the message, in one line. */
+        public String text() {
+            return location + ": " + message;
+        }
+    }
+
+    private ThrowSites() {}
+
+    /** Forgets where exceptions were thrown, since the next version of a design has other lines. */
+    public static void forgetAll() {
+        LAST_SITES.clear();
+    }
+
+    /** Remembers where an exception was thrown, for {@link #findByText}. */
+    static void remember(Throwable e) {
+        ThrowSite inDesign = siteInDesign(e);
+        ThrowSite site = inDesign != null ? inDesign : siteInImplementation(e);
+        if (site != null) {
+            // A report looks the site up by the failure's text. In a progress check, that text begins with ABORTED_BY.
+            LAST_SITES.put(ExceptionText.stableText(e), site);
+            LAST_SITES.put(ExceptionText.ABORTED_BY + ExceptionText.stableText(e), site);
+        }
+    }
+
+    /**
+     * The site of an exception that the reference implementation has thrown, or else null. The site lists several
+     * stack frames, because the innermost frame is often only a helper that was given a wrong argument.
+     */
+    private static @Nullable ThrowSite siteInImplementation(Throwable e) {
+        // Skip the frames of the JDK and of other code. Of pagetwin's own frames, take the innermost as long as they
+        // belong to the implementation. The list is empty if the checker itself has thrown.
+        List<StackTraceElement> frames = Stream.of(e.getStackTrace())
+                .filter(frame -> frame.getClassName().startsWith("dev.pagetwin."))
+                .takeWhile(CodeOrigin::isInImplementation)
+                .limit(IMPLEMENTATION_FRAMES)
+                .toList();
+        if (frames.isEmpty()) {
+            return null;
+        }
+        String callers = frames.stream()
+                .skip(1)
+                .map(frame -> ", from " + fileAndLine(frame))
+                .collect(Collectors.joining());
+        String location = fileAndLine(frames.get(0)) + ", in " + frames.get(0).getMethodName() + callers;
+        return new ThrowSite(location, ExceptionText.typeAndMessage(e), /* inDesign= */ false, /* isEndlessLoop= */ false);
+    }
+
+    /** Whether the reference implementation has thrown this, and not on behalf of a user's design. */
+    public static boolean isThrownByImplementation(Throwable e) {
+        // An exception in a static initializer arrives wrapped in a LinkageError.
+        Throwable origin = e instanceof LinkageError ? Objects.requireNonNullElse(e.getCause(), e) : e;
+        return designFrame(origin) == null && siteInImplementation(origin) != null;
+    }
+
+    /** Whether the stack of an exception has a frame in a user's design, or ends in the reference implementation. */
+    static boolean isThrownByTestedCode(Throwable e) {
+        return designFrame(e) != null || isThrownByImplementation(e);
+    }
+
+    /** Where an exception with this {@link ExceptionText#stableText} was last thrown; null if that is not known. */
+    public static @Nullable ThrowSite findByText(String text) {
+        return LAST_SITES.get(text);
+    }
+
+    /**
+     * The text of the exception's site in a user's design, with its message; null if the design is not on the stack.
+     */
+    public static @Nullable String describeSiteInDesign(Throwable e) {
+        ThrowSite site = siteInDesign(e);
+        return site == null ? null : site.text();
+    }
+
+    /** The innermost line of a user's design on the exception's stack, or null if there is none. */
+    private static @Nullable ThrowSite siteInDesign(Throwable e) {
+        Throwable cause = e.getCause();
+        // These two types may only wrap the exception that the design has thrown, and the cause then has the real line.
+        boolean isWrapper = e instanceof LinkageError || e instanceof BadInput;
+        if (isWrapper && cause != null && designFrame(cause) != null) {
+            return siteInDesign(cause);
+        }
+        StackTraceElement frame = designFrame(e);
+        if (frame == null) {
+            return null;
+        }
+        if (e instanceof HangDetector.Hang) {
+            return new ThrowSite(fileAndLine(frame), ExceptionText.firstLineOfMessage(e), /* inDesign= */ true, /* isEndlessLoop= */ true);
+        }
+        // The message of a lock violation, or of an exception of the JVM, is clear without the name of its class.
+        boolean messageSaysAll = e instanceof LockRules.Violation || (ExceptionText.isThrownByJvm(e) && e.getMessage() != null);
+        return new ThrowSite(
+                fileAndLine(frame) + ", in " + frame.getMethodName(),
+                messageSaysAll ? ExceptionText.firstLineOfMessage(e) : ExceptionText.typeAndMessage(e),
+                /* inDesign= */ true,
+                /* isEndlessLoop= */ false);
+    }
+
+    /** Describes a failure in one line, with its line in the design if it has one. */
+    public static String describe(Throwable e) {
+        return Objects.requireNonNullElse(describeSiteInDesign(e), ExceptionText.typeAndMessage(e));
+    }
+
+    /** The file and line of the design that this thread is executing. */
+    public static String currentLineOfDesign() {
+        StackTraceElement frame = designFrame(new Throwable());
+        return frame == null ? "a hook" : fileAndLine(frame);
+    }
+
+    private static String fileAndLine(StackTraceElement frame) {
+        return frame.getFileName() + ":" + frame.getLineNumber();
+    }
+
+    /** The innermost stack frame in a user's design, or null. For a stack overflow, a frame of the recursion. */
+    private static @Nullable StackTraceElement designFrame(Throwable e) {
+        List<StackTraceElement> frames =
+                Stream.of(e.getStackTrace()).filter(CodeOrigin::isInDesign).toList();
+        if (frames.isEmpty()) {
+            return null;
+        }
+        if (e instanceof StackOverflowError) {
+            // Where the stack ran out depends on the JIT compiler, so the innermost frame varies. Of the lines in the
+            // recursion, pick the alphabetically first, which is the same in each run.
+            return frames.stream()
+                    .distinct()
+                    .filter(frame -> Collections.frequency(frames, frame) >= MIN_FRAMES_OF_RECURSION)
+                    .min(Comparator.comparing(ThrowSites::fileAndLine))
+                    .orElse(frames.get(0));
+        }
+        return frames.get(0);
+    }
+}

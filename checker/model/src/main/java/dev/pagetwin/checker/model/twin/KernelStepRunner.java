@@ -1,0 +1,98 @@
+package dev.pagetwin.checker.model.twin;
+
+import dev.pagetwin.checker.model.guard.BusyLock;
+import dev.pagetwin.checker.model.guard.HangDetector;
+import dev.pagetwin.checker.model.guard.StepGuard;
+import dev.pagetwin.checker.model.twin.state.EventLog;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.mm.OtherCpu;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.compound.Bulk;
+import dev.pagetwin.spec.op.compound.LockRace;
+import dev.pagetwin.spec.op.compound.PteRace;
+import dev.pagetwin.spec.op.compound.Raced;
+
+/**
+ * Runs one step on the model kernel of an {@link Implementation}, and returns the kernel's {@code ResultCode}. There
+ * are four kinds of step:
+ *
+ * <ul>
+ *   <li>a single operation, for which a {@link Binding} calls the kernel's method;
+ *   <li>an operation with a {@link LockRace}: another CPU holds a lock that the design under test tries to take;
+ *   <li>an operation with a {@link PteRace}: another CPU accesses a page in the middle of the step;
+ *   <li>a {@link Bulk} call, which is a whole system call over many pages.
+ * </ul>
+ */
+final class KernelStepRunner {
+    private final Kernel kernel;
+    private final Bounds bounds;
+
+    /** Records the hardware events of the running step. */
+    private final EventLog log;
+
+    private final OwnProperties ownProperties;
+    private final BulkCalls bulkCalls;
+
+    /** Whether the other CPU of the last {@link PteRace} acted during the step, and not only after it. */
+    private boolean raceOverlapped;
+
+    KernelStepRunner(Kernel kernel, Bounds bounds, EventLog log, OwnProperties ownProperties) {
+        this.kernel = kernel;
+        this.bounds = bounds;
+        this.log = log;
+        this.ownProperties = ownProperties;
+        this.bulkCalls = new BulkCalls(kernel);
+    }
+
+    /** Runs any step but a bulk call. */
+    long run(Binding binding, Op op) {
+        // If the design has locks of its own, run the step inside a guard that checks how the design uses them.
+        StepGuard locks = ownProperties.locks();
+        return locks == null ? runWithRace(binding, op) : locks.inStep(() -> runWithRace(binding, op));
+    }
+
+    /** Runs a step together with its race, if it has one: a lock that is busy, or another CPU's access to a page. */
+    private long runWithRace(Binding binding, Op op) {
+        log.clear();
+        if (!(op instanceof Raced raced)) {
+            return binding.ask(kernel, op);
+        }
+        if (raced.race() instanceof LockRace busy) {
+            // Run the step while another CPU appears to hold a lock that the design tries to take.
+            return BusyLock.during(busy, log.stepListener, () -> binding.ask(kernel, op));
+        }
+        // The other CPU makes its access just before one of the step's reads or writes of a PTE. beforeWrite() and
+        // number() say which read or write.
+        PteRace race = (PteRace) raced.race();
+        OtherCpu otherCpu =
+                kernel.otherCpu(race.access(), race.mm().index(), race.va().index(), race.beforeWrite(), race.number());
+        // Start counting, to catch a step that loops for ever.
+        HangDetector.begin(kernel.geometry());
+        long resultCode = otherCpu.raceWith(() -> binding.ask(kernel, op));
+        raceOverlapped = otherCpu.overlapped();
+        return resultCode;
+    }
+
+    /**
+     * Runs a bulk call, which is a whole system call over many pages. The call runs without a listener, and so reports
+     * no hardware events. A listener would turn off the kernel's fast loops, its shortcuts for whole ranges, and the
+     * call is meant to test these loops. The monitors only judge single steps anyway.
+     */
+    long runBulk(Bulk call) {
+        // A machine with dynamic tag storage keeps its listener. The kernel uses no fast loops there, and the log needs
+        // the events to track the dirty cache lines.
+        boolean hasDynamicTagStorage = !bounds.regions().isEmpty();
+        kernel.setListener(hasDynamicTagStorage ? log : null);
+        try {
+            return bulkCalls.run(call);
+        } finally {
+            kernel.setListener(log);
+            log.clear();
+        }
+    }
+
+    boolean raceOverlapped() {
+        return raceOverlapped;
+    }
+}
