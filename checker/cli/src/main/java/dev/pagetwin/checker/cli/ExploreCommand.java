@@ -15,7 +15,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
 import dev.pagetwin.checker.model.check.Explorer;
-import dev.pagetwin.checker.model.check.Failures;
+import dev.pagetwin.checker.model.check.FailureResults;
 import dev.pagetwin.checker.model.explore.Question;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
@@ -135,7 +135,7 @@ final class ExploreCommand extends Command {
                     // Where the search runs, in words for the report.
                     cluster == null ? Phrases.count(threads, "thread") : cluster.words(),
                     verbose,
-                    Failures.writer(context),
+                    FailureResults.fileWriter(context),
                     context);
         }
     }

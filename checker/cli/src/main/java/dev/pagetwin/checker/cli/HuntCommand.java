@@ -16,7 +16,7 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.Minimal;
-import dev.pagetwin.checker.model.check.Failures;
+import dev.pagetwin.checker.model.check.FailureResults;
 import dev.pagetwin.checker.model.explain.SeededBugSearch;
 import dev.pagetwin.checker.model.report.HuntReport;
 import dev.pagetwin.checker.model.report.Locations;
@@ -129,12 +129,12 @@ final class HuntCommand extends Command {
         Bless blesser = bless ? new Bless(Counterexamples.directory(), bugs) : null;
         List<HuntReport.Row> rows = new ArrayList<>();
         // Take the first sample, at zero steps.
-        throughput.at("all bugs", /* total= */ 0);
+        throughput.recordSample("all bugs", /* total= */ 0);
         for (SeededBug bug : bugs) {
             String label = (rows.size() + 1) + " of " + bugs.size() + ", " + bug.id();
             HuntReport.Row row = huntBug(bug, label, blesser, reporter);
             // caught() is the result of the search, whether or not it has found the bug.
-            boolean wasFound = row.caught().counterexample() != null;
+            boolean wasFound = row.search().counterexample() != null;
             if (!wasFound && stop().shouldStop()) {
                 // This search was cut short, so the bug gets no row and counts as unsearched.
                 break;
@@ -148,7 +148,7 @@ final class HuntCommand extends Command {
         unsearched.forEach(id -> tests.add(resultOfMissedBug(id, "interrupted")));
         // The HTML report links to the counterexample of each bug that was found.
         List<RunPage.Found> links = rows.stream()
-                .flatMap(row -> Failures.link(row.caught().counterexample()).stream())
+                .flatMap(row -> FailureResults.linksToPage(row.search().counterexample()).stream())
                 .toList();
         // The last argument builds the HTML report on demand, from the final line of the command's output.
         return new RunResult(
@@ -187,11 +187,11 @@ final class HuntCommand extends Command {
         Compare comparison = compare == null ? bug.compare() : compare;
         SeededBugSearch search = new SeededBugSearch(seedOptions.seed(), stop());
         // Run random steps until the bug shows or the budget is used up, and shrink the failing run.
-        SeededBugSearch.Detected detection = search.bug(
+        SeededBugSearch.SearchedBug detection = search.findAndShrink(
                 bug, comparison, budgetOptions.limit(DEFAULT_TIME_PER_BUG), progress(label, startNanos, reporter));
         long nanos = System.nanoTime() - startNanos;
-        totalSteps += detection.steps();
-        throughput.at("all bugs", totalSteps);
+        totalSteps += detection.stepsSearched();
+        throughput.recordSample("all bugs", totalSteps);
         Counterexample cex = detection.counterexample();
         // Notes for the report, which say whether the counterexample was written and whether it was blessed.
         List<String> fileNotes = new ArrayList<>();
@@ -205,7 +205,7 @@ final class HuntCommand extends Command {
                 fileNotes.add(tryBless(blesser, bug, cex));
             }
         } else if (!stop().shouldStop()) {
-            String reason = "not found in " + detection.steps() + " random steps in " + bug.preset();
+            String reason = "not found in " + detection.stepsSearched() + " random steps in " + bug.preset();
             tests.add(resultOfMissedBug(bug.id(), reason));
         }
         return new HuntReport.Row(detection, String.join("; ", fileNotes), nanos);
@@ -235,7 +235,7 @@ final class HuntCommand extends Command {
         if (file == null) {
             return test;
         }
-        String replay = ReplayCommands.replayCommand(
+        String replay = ReplayCommands.forCexFile(
                 cex, bug.design(), file.toAbsolutePath().normalize().toString());
         // The HTML page needs a replay that records every state, so it is built only on demand.
         return test.withCounterexample(file)

@@ -64,7 +64,7 @@ final class ReplayCommand extends Command {
             rejectMissing(inputs.get(0));
         }
         // Step files are always listed, since the user runs them to see the result of each step.
-        listsEveryFile = inputs.size() == 1 || inputs.stream().allMatch(StepFileRunner::accepts);
+        listsEveryFile = inputs.size() == 1 || inputs.stream().allMatch(StepFileRunner::isStepFile);
         designs.rehearse(inputs);
         return reports.run(
                 this,

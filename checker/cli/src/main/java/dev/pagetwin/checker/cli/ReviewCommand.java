@@ -247,7 +247,7 @@ final class ReviewCommand extends Command {
         String presetName = question.preset().name();
         Options options = Options.defaults()
                 .withStop(stop())
-                .withObserver(progress -> Explorer.show(presetName, progress, reporter));
+                .withObserver(progress -> Explorer.showProgress(presetName, progress, reporter));
         return Exploration.of(question, options);
     }
 

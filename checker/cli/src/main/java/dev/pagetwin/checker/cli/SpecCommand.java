@@ -86,7 +86,7 @@ final class SpecCommand extends Command {
         if (!Files.exists(arrows) || !Files.exists(checkout.resolve("pom.xml"))) {
             throw new BadInput("spec: there are no sources to update; run checker/pagetwin of a checkout");
         }
-        ArrowTraces traces = search ? searchArrows(arrows) : ArrowTraces.recorded();
+        ArrowTraces traces = search ? searchArrows(arrows) : ArrowTraces.readRecorded();
         Path page = checkout.resolve(SpecMarkdown.PAGE);
         // The findings on real kernels come from the "pagetwin linux" part, which a build may lack.
         if (LinuxFindings.supplied().isEmpty()) {

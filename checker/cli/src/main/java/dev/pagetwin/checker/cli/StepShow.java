@@ -16,7 +16,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.model.check.DesignTarget;
-import dev.pagetwin.checker.model.check.Failures;
+import dev.pagetwin.checker.model.check.FailureResults;
 import dev.pagetwin.checker.model.check.StepFileRunner;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.CounterexampleDrafts;
@@ -89,7 +89,7 @@ public final class StepShow {
      */
     public boolean usesDesign(CexFiles.Input input) {
         boolean printsFullText = !json && !command.root().quiet();
-        boolean isStepFile = StepFileRunner.accepts(input);
+        boolean isStepFile = StepFileRunner.isStepFile(input);
         return isStepFile || writesFiles() || printsFullText;
     }
 
@@ -108,7 +108,7 @@ public final class StepShow {
         String name = (Files.exists(file) ? file.toAbsolutePath().normalize() : file).toString();
         // Refuse a file that holds system calls for a real kernel.
         Opening.requireModelSteps(input);
-        boolean isStepFile = StepFileRunner.accepts(input);
+        boolean isStepFile = StepFileRunner.isStepFile(input);
         if (isStepFile) {
             showStepFile(input, name, selected == null ? Designs.reference() : selected, compare);
         } else if (json && !writesFiles()) {
@@ -118,8 +118,8 @@ public final class StepShow {
             // Refuse --strict, since a counterexample records its own mode of comparison.
             command.reject("in show, since the file says how it was judged", "--strict");
             // Null if the user has chosen no design, and the file names a design that is not available.
-            Design design = DesignTarget.designOf(cexFile.counterexample(), selected);
-            showFailure(cexFile, design, ReplayCommands.replayCommand(cexFile.counterexample(), design, name));
+            Design design = DesignTarget.designToRun(cexFile.counterexample(), selected);
+            showFailure(cexFile, design, ReplayCommands.forCexFile(cexFile.counterexample(), design, name));
         }
         return ExitCode.PASS;
     }
@@ -136,10 +136,10 @@ public final class StepShow {
         Run runBeforeCleanup = run.recorded();
         Cleanup.end(run);
         if (run.hasFailed()) {
-            Counterexample cex = CounterexampleDrafts.byHand(design, compare, /* bug= */ null, bounds, run.replayFailure(design))
+            Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(design, compare, /* bug= */ null, bounds, run.replayFailure(design))
                     .withSource("hand-written steps");
             showFailure(
-                    new CexFile(input.name(), "", cex), design, ReplayCommands.replayCommandOfSteps(cex, design, name));
+                    new CexFile(input.name(), "", cex), design, ReplayCommands.forStepsFile(cex, design, name));
             return;
         }
         // A step file may state the result that it expects of a step. wrongResult describes the step that has returned
@@ -166,7 +166,7 @@ public final class StepShow {
             command.out().println("# " + title);
         }
         // Tell the user about the parts of the design that these steps have left untested.
-        for (TestResult gap : DesignCoverage.gaps(design)) {
+        for (TestResult gap : DesignCoverage.gapResults(design)) {
             command.out().println("# " + Output.oneLine(gap.text()));
             gap.detail().lines().forEach(line -> command.out().println(("# " + line).stripTrailing()));
         }
@@ -198,7 +198,7 @@ public final class StepShow {
         String sizeProblem = itf == null ? null : ReplayCost.tooLargeToExport(cex);
         CexFiles.check(file, sizeProblem);
         // Without the design, only the specification is replayed, and the failure is taken from the file.
-        RecordedRun recording = design == null ? Failures.recorded(cex) : RecordedRun.of(cex, design);
+        RecordedRun recording = design == null ? FailureResults.recordOnReference(cex) : RecordedRun.of(cex, design);
         if (design != null) {
             // Run the steps again, so that the user sees what the design itself prints.
             Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
@@ -215,7 +215,7 @@ public final class StepShow {
             command.print(CexText.lines(cex, recording, command.paint()));
             if (design == null) {
                 command.out().println();
-                command.print(Wrap.words("", "Shown as recorded, not replayed: " + DesignTarget.unknown(cex)));
+                command.print(Wrap.words("", "Shown as recorded, not replayed: " + DesignTarget.unknownDesignMessage(cex)));
             }
         }
     }

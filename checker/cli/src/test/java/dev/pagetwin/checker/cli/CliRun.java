@@ -6,7 +6,7 @@ import dev.pagetwin.checker.cli.options.Interrupt;
 import dev.pagetwin.checker.cli.options.Pagetwin;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.bug.SeededBugs;
-import dev.pagetwin.checker.model.report.Scope;
+import dev.pagetwin.checker.model.report.ScopeSummary;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -64,7 +64,7 @@ public record CliRun(int code, String out, String err) {
         boolean isSearch = args.get(0).matches("check|explore|shrink")
                 && args.stream().noneMatch(arg -> arg.matches("-h|--(help|verbose|json)"));
         if (code == ExitCode.PASS && isSearch) {
-            assertThat(out.lines()).as("the PASS of %s", args).hasSizeLessThanOrEqualTo(Scope.MAX_LINES);
+            assertThat(out.lines()).as("the PASS of %s", args).hasSizeLessThanOrEqualTo(ScopeSummary.MAX_LINES);
         }
     }
 

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.jqwik.DiscardOutput;
 import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.checker.jqwik.LockstepContract;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.model.report.Scope;
+import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.impl.arch.ArchHooks;
 import example.SlotTags;
 import example.StaticCounter;
@@ -168,7 +168,7 @@ class ExampleTest {
                 temp);
 
         assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
-        assertThat(result.out().lines()).hasSizeLessThanOrEqualTo(Scope.MAX_LINES);
+        assertThat(result.out().lines()).hasSizeLessThanOrEqualTo(ScopeSummary.MAX_LINES);
         assertThat(result.words())
                 .contains(
                         "some runs, since the design needs a machine with contpte blocks", "another seed may find more")

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.design;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.model.check.Replays;
+import dev.pagetwin.checker.model.check.CexFileReplayer;
 import dev.pagetwin.checker.model.check.StepFileRunner;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.ReferenceBug;
@@ -33,10 +33,10 @@ public final class Rehearsal {
     /** Replays the files, and ignores the results. The real replay follows, and reports each failure and error. */
     public static void of(Loader design, List<Path> files) {
         try {
-            Replays replays = new Replays(design.load(), Compare.REFINEMENT);
+            CexFileReplayer replays = new CexFileReplayer(design.load(), Compare.REFINEMENT);
             // Standard input and pipes can be read only once.
             files.stream()
-                    .filter(file -> Files.isRegularFile(CexFiles.named(file)) && !StepFileRunner.accepts(file))
+                    .filter(file -> Files.isRegularFile(CexFiles.named(file)) && !StepFileRunner.isStepFile(file))
                     .forEach(replays::replay);
         } catch (DesignException | BadInput | Unsupported | ReferenceBug | UnshrunkFailure reportedByTheReplay) {
             return;

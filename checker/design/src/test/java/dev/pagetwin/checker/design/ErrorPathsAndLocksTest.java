@@ -103,7 +103,7 @@ class ErrorPathsAndLocksTest {
     void theExhaustiveSearchNamesTheAllocationThatFails() throws Exception {
         Design design = design("RetryForgetsTags");
         ExplorationResult result = explore(design, "swap", /* symmetry= */ false);
-        Counterexample cex = ExhaustiveTraceSimplifier.shortest(
+        Counterexample cex = ExhaustiveTraceSimplifier.toCounterexample(
                 design, Compare.REFINEMENT, null, result.question().preset(), result.failing());
         assertThat(Counterexamples.print(cex)).contains("tagalloc=fails-at-2");
     }

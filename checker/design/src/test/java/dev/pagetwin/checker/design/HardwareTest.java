@@ -13,7 +13,7 @@ import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.Question;
@@ -69,7 +69,7 @@ class HardwareTest {
                     Question.all(preset, design, /* symmetry= */ false).comparing(Compare.REFINEMENT),
                     Options.defaults());
             if (!result.isExhausted()) {
-                return ExhaustiveTraceSimplifier.shortest(design, Compare.REFINEMENT, null, preset, result.failing());
+                return ExhaustiveTraceSimplifier.toCounterexample(design, Compare.REFINEMENT, null, preset, result.failing());
             }
         }
         return null;
@@ -126,7 +126,7 @@ class HardwareTest {
     void shrinkingLeavesOneRaceAndTheReportShowsItsMoment() throws Exception {
         Design design = design("ReadsThenClears");
         Counterexample cex =
-                new Hunt(0, Stop.NEVER).design(design, Compare.REFINEMENT, search(design, PRESETS, 100_000));
+                new RandomFailureShrinker(0, Stop.NEVER).shrink(design, Compare.REFINEMENT, search(design, PRESETS, 100_000));
 
         assertThat(cex.ops()).filteredOn(Raced.class::isInstance).hasSize(1);
         assertThat(String.join("\n", CexText.steps(cex, RecordedRun.of(cex, design))))

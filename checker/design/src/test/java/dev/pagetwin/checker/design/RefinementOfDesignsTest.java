@@ -107,7 +107,7 @@ class RefinementOfDesignsTest {
         Design design = design(name);
         assertThat(search(design, preset, Compare.REFINEMENT, 100_000).broken()).isNotEmpty();
         ExplorationResult explored = explore(design, preset, Compare.REFINEMENT);
-        Counterexample found = ExhaustiveTraceSimplifier.shortest(
+        Counterexample found = ExhaustiveTraceSimplifier.toCounterexample(
                 design, Compare.REFINEMENT, null, explored.question().preset(), explored.failing());
         Counterexample read = Counterexamples.parse("found.cex", Counterexamples.print(found));
         assertThat(TargetReplay.of(read, design, read.compare()).divergence().broken())
@@ -140,7 +140,7 @@ class RefinementOfDesignsTest {
         ExplorationResult explored = explore(design("WithProperties"), "mprotect+swapoff", Compare.REFINEMENT);
         assertThat(new ExploreReport(
                                 "", List.of(), /* strict= */ false, List.of(explored), null, null, List.of(), List.of())
-                        .sentence())
+                        .verdictSentence())
                 .isEqualTo("INCONCLUSIVE: no state of 1 preset meets @Sometimes MoreRecordsThanSlots");
     }
 

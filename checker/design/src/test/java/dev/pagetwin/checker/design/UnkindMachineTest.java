@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.TargetReplay;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
@@ -136,8 +136,8 @@ class UnkindMachineTest {
                 .findFirst()
                 .orElseThrow();
 
-        assertThat(new Hunt(0, Stop.NEVER)
-                        .design(design, Compare.REFINEMENT, found)
+        assertThat(new RandomFailureShrinker(0, Stop.NEVER)
+                        .shrink(design, Compare.REFINEMENT, found)
                         .steps())
                 .hasSizeLessThanOrEqualTo(mostSteps);
     }
@@ -146,7 +146,7 @@ class UnkindMachineTest {
     void aBusyLockIsAnArgumentOfOneStepInTheFile() throws Exception {
         Design design = design("GivesUpFree");
         RandomSearch.Found found = firstFailure(runs(design, List.of(), 1)).orElseThrow();
-        String text = Counterexamples.print(new Hunt(0, Stop.NEVER).design(design, Compare.REFINEMENT, found));
+        String text = Counterexamples.print(new RandomFailureShrinker(0, Stop.NEVER).shrink(design, Compare.REFINEMENT, found));
 
         assertThat(text).containsOnlyOnce("race=lock:1");
         assertThat(TargetReplay.of(Counterexamples.parse("busy", text), design, Compare.REFINEMENT)

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.jqwik;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.check.DesignCoverage;
-import dev.pagetwin.checker.model.report.Scope;
+import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -348,7 +348,7 @@ final class ChainStatistics {
                     + ", see strict()");
         }
         // Scope.SAMPLE is the caveat that another seed may find more.
-        List<String> parts = new ArrayList<>(List.of(summary() + " " + Scope.SAMPLE));
+        List<String> parts = new ArrayList<>(List.of(summary() + " " + ScopeSummary.SAMPLE_CAVEAT));
         parts.addAll(remarks);
         if (!notTested.isEmpty()) {
             parts.add("not tested: " + String.join("; ", notTested));

@@ -8,7 +8,7 @@ import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.ReferenceBug;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.report.FailureSentence;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -143,7 +143,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
             // user's own actions may have taken steps that the test's restrictions forbid.
             Predicate<Op> allowed = setup.allowed().or(Set.copyOf(error.ops)::contains);
             // Minimise the steps. The result may also have a smaller machine (its bounds).
-            Counterexample cex = new Hunt(seed, progress).chain(setup.design(), setup.compare(), found, allowed);
+            Counterexample cex = new RandomFailureShrinker(seed, progress).shrinkJqwikFailure(setup.design(), setup.compare(), found, allowed);
             ChainSetup minimised = setup.withPreset(setup.preset().withBounds(cex.bounds()));
             if (!reproduces(minimised, cex.ops(), FailureIdentity.of(cex.divergence()))) {
                 return notReproduced(error);

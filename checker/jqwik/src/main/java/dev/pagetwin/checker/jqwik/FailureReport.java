@@ -39,17 +39,17 @@ final class FailureReport {
         Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
         Path file = directory.resolve(cex.id() + Counterexamples.EXTENSION).toAbsolutePath();
         Path page = file.resolveSibling(cex.id() + ".html");
-        List<String> lines = new ArrayList<>(FailureAdvice.evidence(cex, recording, design));
+        List<String> lines = new ArrayList<>(FailureAdvice.placesToLookAt(cex, recording, design));
         lines.add("");
         lines.addAll(CexText.steps(cex, recording));
         lines.add("");
         try {
             Counterexamples.save(file, cex);
-            String replay = ReplayCommands.replayCommand(cex, design, file.toString());
+            String replay = ReplayCommands.forCexFile(cex, design, file.toString());
             AtomicFile.write(
                     page,
                     CexPage.ofFailure(cex, recording, design, replay).html().getBytes(StandardCharsets.UTF_8));
-            lines.addAll(FailureAdvice.lines(cex, design, file));
+            lines.addAll(FailureAdvice.nextStepLines(cex, design, file));
             lines.add("written to " + file + ", with a report in " + page.getFileName());
         } catch (IOException e) {
             lines.add("cannot write to " + directory + ": " + Output.reason(e));

@@ -13,8 +13,8 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.model.check.FailureWriter;
-import dev.pagetwin.checker.model.check.Failures;
-import dev.pagetwin.checker.model.check.ImplementationBugs;
+import dev.pagetwin.checker.model.check.FailureResults;
+import dev.pagetwin.checker.model.check.EarlyFailures;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.UnshrunkFailure;
 import java.io.IOException;
@@ -115,7 +115,7 @@ public final class JunitCheck implements FailureWriter {
         RunContext context = context(/* progress= */ heartbeat, /* stop= */ heartbeat);
         try {
             // If the check stops at a bug in pagetwin's own implementation, that bug becomes the result.
-            RunResult result = ImplementationBugs.reportedBy(() -> check.apply(context), this, context);
+            RunResult result = EarlyFailures.runAndReport(() -> check.apply(context), this, context);
             conclude(result);
             return result;
         } finally {
@@ -128,7 +128,7 @@ public final class JunitCheck implements FailureWriter {
      * Handles a failure whose steps pagetwin could not shorten. Writes its file, and returns the JUnit test's error.
      */
     AssertionError errorOf(UnshrunkFailure failure) {
-        return errorOf(ImplementationBugs.unshrunk(failure, context(Progress.NONE, Stop.NEVER)));
+        return errorOf(EarlyFailures.reportUnshrunk(failure, context(Progress.NONE, Stop.NEVER)));
     }
 
     /** The settings with which a check runs under JUnit: the defaults, and no baseline of known failures. */
@@ -154,7 +154,7 @@ public final class JunitCheck implements FailureWriter {
         List<String> lines = new ArrayList<>(FailureReport.write(cex, design, reports));
         lines.addAll(notes);
         testsWithFiles.add(cex.id());
-        return Failures.of(cex).withDetail(String.join("\n", lines));
+        return FailureResults.resultWithoutFile(cex).withDetail(String.join("\n", lines));
     }
 
     /** Prints or throws the verdict, as the class comment describes. */
@@ -217,7 +217,7 @@ public final class JunitCheck implements FailureWriter {
                 message.add(headline(test));
                 // The test named DesignCoverage.TEST lists the parts of the design that were not tested. If nothing has
                 // failed, the user needs to see that list.
-                if (mainFailure == null && test.name().equals(DesignCoverage.TEST)) {
+                if (mainFailure == null && test.name().equals(DesignCoverage.RESULT_NAME)) {
                     test.detail().lines().forEach(message::add);
                 }
             }

@@ -201,7 +201,7 @@ public abstract class LockstepContract {
         JunitCheck check = new JunitCheck("everyStateAgrees", reports());
         // The JunitCheck turns the verdict into a JUnit result, and also writes the counterexample of a failure.
         check.run(context ->
-                ExhaustiveCheck.of(chains.design, chains.compare(), presets).runBesideSearch(check, context));
+                ExhaustiveCheck.ofAllStates(chains.design, chains.compare(), presets).runInJUnitSuite(check, context));
     }
 
     /**

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;
-import dev.pagetwin.checker.model.report.Scope;
+import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -146,14 +146,14 @@ record TestSetup(LockstepChains settings) {
         // If the same test class also runs a search, that search judges the coverage instead.
         if (!settings.leavesCoverageToSearch) {
             statistics.requireDesign(settings.design);
-            statistics.addUntested(Scope.LINUX);
+            statistics.addUntested(ScopeSummary.REAL_LINUX);
             for (String reason : DesignPresets.skipReasons(settings.requestedPresets, settings.design)) {
                 // A built-in design may be unable to run in some default presets. That is listed as untested only if
                 // the test has named the presets.
                 if (hasNamedPresets() || settings.design instanceof UserDesign) {
-                    statistics.addUntested(Scope.skippedRuns(reason));
+                    statistics.addUntested(ScopeSummary.skippedRuns(reason));
                 } else {
-                    statistics.addDetailLine(Scope.skippedRuns(reason));
+                    statistics.addDetailLine(ScopeSummary.skippedRuns(reason));
                 }
             }
             DesignPresets.notes(settings.requestedPresets, settings.design).forEach(statistics::addDetailLine);

@@ -218,11 +218,11 @@ public final class Answers {
      */
     private Answer searchAtRandom(SeededBug bug) {
         // The search takes random steps until the bug shows, or the budget is used up.
-        SeededBugSearch.Detected caught = new SeededBugSearch(SEED, stop).bug(bug, bug.compare(), Limit.ofSteps(RANDOM_STEPS), Progress.NONE);
+        SeededBugSearch.SearchedBug caught = new SeededBugSearch(SEED, stop).findAndShrink(bug, bug.compare(), Limit.ofSteps(RANDOM_STEPS), Progress.NONE);
         return new Answer(
                 bug.design(),
                 Presets.get(bug.preset()),
-                caught.steps(),
+                caught.stepsSearched(),
                 "random steps did not find this bug, and are no proof",
                 caught.counterexample());
     }
@@ -248,7 +248,7 @@ public final class Answers {
         ExplorationResult explored = explorer.apply(question);
         // The steps that lead to a failure, or null if the search has found none. ExhaustiveTraceSimplifier.shortest() shrinks them.
         List<Op> failing = explored.failing();
-        Counterexample cex = failing == null ? null : ExhaustiveTraceSimplifier.shortest(design, explored.compare(), bug, preset, failing);
+        Counterexample cex = failing == null ? null : ExhaustiveTraceSimplifier.toCounterexample(design, explored.compare(), bug, preset, failing);
         long statesVisited = explored.outcome().distinct();
         return new Answer(design, preset, statesVisited, whyIncomplete(explored), cex);
     }

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.design.DesignSource;
 import dev.pagetwin.checker.design.Rehearsal;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.bug.input.DesignName;
-import dev.pagetwin.checker.model.check.Remote;
+import dev.pagetwin.checker.model.check.ClusterAndDesignName;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
@@ -245,7 +245,7 @@ public final class DesignOptions {
      * Sends the design's classes to the worker processes of a cluster, and returns the handle with which searches run
      * on those workers. Returns null if {@code cluster} is null, which means that the search runs locally.
      */
-    public @Nullable Remote on(@Nullable SearchCluster cluster, Compare compare) {
+    public @Nullable ClusterAndDesignName on(@Nullable SearchCluster cluster, Compare compare) {
         if (cluster == null) {
             return null;
         }
@@ -254,6 +254,6 @@ public final class DesignOptions {
                 .toList();
         // A DesignName has all that a worker needs to load the design itself.
         DesignName localName = new DesignName(/* bug= */ null, className(), paths, compare);
-        return new Remote(cluster, localName.shippedTo(cluster));
+        return new ClusterAndDesignName(cluster, localName.shippedTo(cluster));
     }
 }

@@ -15,8 +15,8 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.model.check.Failures;
-import dev.pagetwin.checker.model.check.ImplementationBugs;
+import dev.pagetwin.checker.model.check.FailureResults;
+import dev.pagetwin.checker.model.check.EarlyFailures;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -151,7 +151,7 @@ public final class Reports {
      * That failure is then reported as the run's result, with its counterexample.
      */
     private static RunResult runCatchingReferenceBugs(Function<RunContext, RunResult> work, RunContext context) {
-        return ImplementationBugs.reportedBy(() -> work.apply(context), Failures.writer(context), context);
+        return EarlyFailures.runAndReport(() -> work.apply(context), FailureResults.fileWriter(context), context);
     }
 
     /**

@@ -263,7 +263,7 @@ final class ChosenRun {
     /** The failure, with all steps. Call only if the run {@link #hasFailed}. */
     Counterexample counterexample() {
         // byHand builds the counterexample from the user's steps as they are, without searching or shrinking.
-        Counterexample cex = CounterexampleDrafts.byHand(opening.design(), compare(), opening.bug(), opening.bounds(), run.recorded());
+        Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(opening.design(), compare(), opening.bug(), opening.bounds(), run.recorded());
         return cex.withDescription(cex.description(), opening.why());
     }
 

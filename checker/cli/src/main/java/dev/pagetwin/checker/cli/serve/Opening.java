@@ -68,7 +68,7 @@ public record Opening(
         }
         CexFiles.Input input = CexFiles.input(file);
         requireModelSteps(input);
-        boolean isStepFile = StepFileRunner.accepts(input);
+        boolean isStepFile = StepFileRunner.isStepFile(input);
         if (isStepFile) {
             // A step file may omit arguments, so run it to learn its exact steps and its machine.
             LiveRun run =
@@ -119,9 +119,9 @@ public record Opening(
             // allOps() includes the final steps that read back and free all pages.
             return new Opening(selected, /* bug= */ null, comparison, bounds, cex.allOps());
         }
-        Design design = DesignTarget.designOf(cex, /* selected= */ null);
+        Design design = DesignTarget.designToRun(cex, /* selected= */ null);
         if (design == null) {
-            throw new BadInput(input.name() + ": " + DesignTarget.unknown(cex));
+            throw new BadInput(input.name() + ": " + DesignTarget.unknownDesignMessage(cex));
         }
         // Compare states rather than only results, so that a difference shows at the step that causes it.
         Compare comparison = cex.compare() == Compare.RESULTS ? Compare.STATE : cex.compare();

@@ -59,9 +59,9 @@ final class PageSelector {
     private static Surroundings pageOfFailure(ChosenRun run) {
         RecordedRun recording = run.recording();
         // A RecordedRun.Frame is the snapshot after one step, not a page frame.
-        RecordedRun.Frame end = recording.after(recording.lastStep());
+        RecordedRun.StepSnapshot end = recording.snapshotAfter(recording.lastStep());
         int previousStep = Math.max(recording.firstStep(), end.step() - 1);
-        Machine before = recording.after(previousStep).spec().machine();
+        Machine before = recording.snapshotAfter(previousStep).spec().machine();
         Divergence failure = run.divergence();
         // A failure lists the differences between the specification and the implementation. This predicate tests
         // whether the first difference concerns the object with a given name, such as the process A or the address v0.
@@ -69,7 +69,7 @@ final class PageSelector {
                 && failure.differences().get(0).place().mentions(symbol);
         // A contpte block is a group of adjacent PTEs that share a TLB entry. The block is torn if only some of its
         // PTEs have the bit PTE_CONT.
-        Predicate<Surroundings> hasTornContpteBlock = page -> Projection.isTorn(end, page.mm(), page.va());
+        Predicate<Surroundings> hasTornContpteBlock = page -> Projection.hasMixedContBits(end, page.mm(), page.va());
         Predicate<Surroundings> addressDiffers =
                 page -> isInFirstDifference.test(page.mm().symbol()) && isInFirstDifference.test(page.va().symbol());
         Predicate<Surroundings> frameOrSlotDiffers =

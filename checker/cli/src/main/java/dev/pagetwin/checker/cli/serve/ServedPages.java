@@ -32,7 +32,7 @@ final class ServedPages {
         Design design = run.opening().design();
         if (run.hasFailed()) {
             Counterexample cex = run.counterexample();
-            String replay = ReplayCommands.replayCommand(cex, design, cex.id() + Counterexamples.EXTENSION);
+            String replay = ReplayCommands.forCexFile(cex, design, cex.id() + Counterexamples.EXTENSION);
             return CexPage.ofFailure(cex, run.recording(), design, replay);
         }
         String title = run.ops().isEmpty()

@@ -51,8 +51,8 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
      * on Linux, and then if it is shorter. Note that false sorts before true.
      */
     List<ArrowTrace> ranked(Arrow arrow) {
-        return traces.of(arrow).stream()
-                .sorted(Comparator.comparing(ArrowTrace::adi)
+        return traces.tracesOf(arrow).stream()
+                .sorted(Comparator.comparing(ArrowTrace::isSparcAdi)
                         .thenComparing(
                                 trace -> !Preset.CORE.contains(trace.operation().path()))
                         .thenComparing(
@@ -96,7 +96,7 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
         if (arrow.diagram() == Diagram.OVERVIEW) {
             // This diagram comes before the reader knows any operation, so it names Linux's functions.
             return ranked.stream()
-                    .filter(trace -> !trace.adi())
+                    .filter(trace -> !trace.isSparcAdi())
                     .map(ArrowTrace::operation)
                     .filter(operation -> kernels.isEmpty()
                             || !seenOn(arrow, operation.name()).isEmpty())
@@ -106,7 +106,7 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
                     .collect(Collectors.joining("<br>"));
         }
         List<String> names = ranked.stream()
-                .filter(trace -> !trace.adi())
+                .filter(trace -> !trace.isSparcAdi())
                 .limit(NAMES_ON_ARROW)
                 .map(trace -> trace.operation().name())
                 .toList();

@@ -55,7 +55,7 @@ public final class SpecSite {
     private final DiagramPages diagramPages;
 
     private SpecSite(Progress progress) {
-        charts = new Flowcharts(ArrowTraces.recorded(), LinuxFindings.allRecordings());
+        charts = new Flowcharts(ArrowTraces.readRecorded(), LinuxFindings.allRecordings());
         pages = new SitePages(progress, /* isComparedWithLinux= */ !charts.kernels().isEmpty());
         rulePages = new RulePages(pages, charts);
         diagramPages = new DiagramPages(pages, rulePages, charts);

@@ -88,9 +88,9 @@ final class SwapExample {
 
     /** The states for one row: the PTE of each process, and then the page, the swap slot and the saved tags. */
     private static List<DiagramState> columns(Projection projection) {
-        List<DiagramState> states = new ArrayList<>(projection.in(Diagram.PTE));
+        List<DiagramState> states = new ArrayList<>(projection.statesIn(Diagram.PTE));
         for (Diagram diagram : List.of(Diagram.PAGE, Diagram.SLOT, Diagram.SAVED_TAGS)) {
-            states.add(projection.in(diagram).get(0));
+            states.add(projection.statesIn(diagram).get(0));
         }
         return states;
     }

@@ -59,7 +59,7 @@ class SpecPagesTest {
 
     @Test
     void aPartWithoutAnEndDoesNotSwallowTheTextAfterIt() {
-        assertThatThrownBy(() -> SpecMarkdown.updated("<!-- generated: overview -->\nprose\n", ArrowTraces.recorded()))
+        assertThatThrownBy(() -> SpecMarkdown.updated("<!-- generated: overview -->\nprose\n", ArrowTraces.readRecorded()))
                 .hasMessageContaining("no place for the diagram");
     }
 

@@ -94,7 +94,7 @@ public class SpecSiteInBrowserTest {
                 }).length
                 """).getAsInt();
         assertThat(clickable)
-                .isEqualTo(ArrowTraces.recorded().all().stream()
+                .isEqualTo(ArrowTraces.readRecorded().all().stream()
                         .map(ArrowTrace::arrow)
                         .distinct()
                         .count());

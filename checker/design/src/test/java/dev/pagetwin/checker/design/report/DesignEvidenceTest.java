@@ -114,7 +114,7 @@ class DesignEvidenceTest {
     private static List<String> evidenceOf(String name, String steps) throws Exception {
         UserDesign design = UserDesign.load("example." + name, List.of(classes));
         Counterexample cex = CompiledDesigns.run(design, Compare.REFINEMENT, steps);
-        return FailureAdvice.evidence(cex, RecordedRun.of(cex, design), design);
+        return FailureAdvice.placesToLookAt(cex, RecordedRun.of(cex, design), design);
     }
 
     static Stream<Arguments> evidence() {

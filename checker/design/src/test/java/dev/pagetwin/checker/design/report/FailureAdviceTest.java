@@ -38,9 +38,9 @@ class FailureAdviceTest {
     @Test
     void bothFilesOfEachOperationExist() {
         for (OpKind kind : Ops.KINDS) {
-            assertThat(ROOT.resolve(CheckoutPaths.implementationOf(kind.type())))
+            assertThat(ROOT.resolve(CheckoutPaths.implementationFile(kind.type())))
                     .isRegularFile();
-            assertThat(ROOT.resolve(CheckoutPaths.ruleOf(kind.type()))).isRegularFile();
+            assertThat(ROOT.resolve(CheckoutPaths.specificationFile(kind.type()))).isRegularFile();
         }
     }
 
@@ -49,9 +49,9 @@ class FailureAdviceTest {
         Path file = Counterexamples.directory().resolve("fixed/large-swap-in-drops-tags.cex");
         Counterexample cex = Counterexamples.load(file);
         Design design = Designs.named(cex.design());
-        assertThat(FailureAdvice.evidence(cex, RecordedRun.of(cex, design), design))
+        assertThat(FailureAdvice.placesToLookAt(cex, RecordedRun.of(cex, design), design))
                 .containsExactly("step 8 starts in impl/src/main/java/dev/pagetwin/impl/path/large/LargeSwapIn.java");
-        assertThat(String.join("\n", FailureAdvice.lines(cex, design, file)))
+        assertThat(String.join("\n", FailureAdvice.nextStepLines(cex, design, file)))
                 .contains(
                         ROOT.resolve("checker/pagetwin")
                                 .toAbsolutePath()
@@ -68,7 +68,7 @@ class FailureAdviceTest {
                 bug.design(),
                 Compare.STATE,
                 "mmap mte=yes; fault; stg tag=7; reclaim.add-to-swap; reclaim.unmap; munmap; zap");
-        assertThat(String.join("\n", FailureAdvice.lines(cex, bug.design(), bug.file())))
+        assertThat(String.join("\n", FailureAdvice.nextStepLines(cex, bug.design(), bug.file())))
                 .contains("arch/adi/Adi.java", "known bugs", "to replay: ")
                 .doesNotContain("to keep it");
     }
@@ -86,7 +86,7 @@ class FailureAdviceTest {
         Design throwing = UserDesign.load("example.Throws", List.of(temp));
         Counterexample cex = CompiledDesigns.run(throwing, Compare.REFINEMENT, "mmap; fault; munmap; zap");
         RecordedRun recording = RecordedRun.of(cex, throwing);
-        assertThat(FailureAdvice.evidence(cex, recording, throwing))
+        assertThat(FailureAdvice.placesToLookAt(cex, recording, throwing))
                 .containsExactly("thrown at Throws.java:3, in zapPte");
 
         // As if core mm had thrown the same, on a value that a hook returned.
@@ -95,7 +95,7 @@ class FailureAdviceTest {
                 new StackTraceElement[] {new StackTraceElement("dev.pagetwin.impl.path.vma.Zap", "zap", "Zap.java", 1)
                 });
         CaughtExceptions.findRealFailure(inCoreMm);
-        assertThat(String.join("\n", FailureAdvice.evidence(cex, recording, throwing)))
+        assertThat(String.join("\n", FailureAdvice.placesToLookAt(cex, recording, throwing)))
                 .contains("also check what its hooks return")
                 .doesNotContain("Zap.java");
     }
@@ -109,7 +109,7 @@ class FailureAdviceTest {
             for (String preset : List.of("tiny-swap", "contpte+fork", "tag-storage+zap")) {
                 Bounds bounds = Presets.get(preset).bounds();
                 if (design.skipReason(bounds) == null) {
-                    assertThat(CheckoutPaths.archCode(design, bounds.withProfile(design.profile(bounds.profile()))))
+                    assertThat(CheckoutPaths.archSourceFiles(design, bounds.withProfile(design.profile(bounds.profile()))))
                             .isNotEmpty()
                             .allSatisfy(file -> assertThat(ROOT.resolve(file)).isRegularFile());
                 }

@@ -82,7 +82,7 @@ enum WrongDesign {
         Counterexample found = CompiledDesigns.run(design, Compare.REFINEMENT, steps);
         Counterexample cex = found.withEnd(Counterexample.End.atFailingStep(found, design));
         return CexPage.ofFailure(
-                        cex, RecordedRun.of(cex, design), design, ReplayCommands.replayCommand(cex, design, "test.cex"))
+                        cex, RecordedRun.of(cex, design), design, ReplayCommands.forCexFile(cex, design, "test.cex"))
                 .html();
     }
 }

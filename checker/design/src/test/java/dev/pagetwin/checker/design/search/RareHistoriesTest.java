@@ -7,7 +7,7 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.PlannedRun;
@@ -149,11 +149,11 @@ class RareHistoriesTest {
     void aFailureThatStaysLongIsSearchedAgain() throws Exception {
         RunSchedule schedule = schedule(RareDesigns.FreesInBatches.class);
         RandomSearch.Found found = defaultSearch(schedule, 1);
-        Hunt hunt = new Hunt(1, Stop.NEVER);
-        Counterexample shrunk = hunt.design(schedule.design(), schedule.compare(), found);
+        RandomFailureShrinker hunt = new RandomFailureShrinker(1, Stop.NEVER);
+        Counterexample shrunk = hunt.shrink(schedule.design(), schedule.compare(), found);
         assertThat(shrunk.steps()).hasSizeGreaterThan(150);
 
-        Counterexample shorter = hunt.searchingAgainIfLong(schedule, found, other -> true, Progress.NONE);
+        Counterexample shorter = hunt.shrinkOrFindShorter(schedule, found, other -> true, Progress.NONE);
 
         assertThat(shorter.steps()).hasSizeLessThan(60);
         assertThat(shorter.divergence().broken())

@@ -13,7 +13,7 @@ import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.StoreDesign;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
@@ -180,7 +180,7 @@ class RunScheduleTest {
             throws Exception {
         Design design = design(name);
         String text = Counterexamples.print(
-                new Hunt(0, Stop.NEVER).design(design, Compare.REFINEMENT, execute(stressRun(design, stressRun))));
+                new RandomFailureShrinker(0, Stop.NEVER).shrink(design, Compare.REFINEMENT, execute(stressRun(design, stressRun))));
         Counterexample cex = Counterexamples.parse(name, text);
         assertThat(text).containsPattern(size + "\\s");
         assertThat(cex.steps()).hasSizeLessThanOrEqualTo(maxSteps);
@@ -193,7 +193,7 @@ class RunScheduleTest {
     void aFailureKeepsOnlyTheContpteBlocksThatItNeeds() throws Exception {
         Design design = design("FlushesSixteen");
         Counterexample cex =
-                new Hunt(0, Stop.NEVER).design(design, Compare.REFINEMENT, execute(stressRun(design, "contpte-16k")));
+                new RandomFailureShrinker(0, Stop.NEVER).shrink(design, Compare.REFINEMENT, execute(stressRun(design, "contpte-16k")));
         assertThat(cex.bounds().cont()).isEqualTo(32);
     }
 

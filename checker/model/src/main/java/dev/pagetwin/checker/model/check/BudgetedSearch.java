@@ -64,7 +64,7 @@ final class BudgetedSearch {
     private final long budgetSteps;
 
     /** The known failures that the search has met. Each is given by its signature, the text that a baseline lists. */
-    private final Set<String> known = new TreeSet<>();
+    private final Set<String> knownSignatures = new TreeSet<>();
 
     /** The steps that the extensions have added to the budget. */
     private long extraSteps;
@@ -100,7 +100,7 @@ final class BudgetedSearch {
         Limit budget = time == null ? Limit.ofSteps(budgetSteps) : Limit.ofTime(time);
         RandomSearch.Found found = continueSearch(budget, this::isNew);
         while (found == null && needsExtension()) {
-            found = extend();
+            found = runExtension();
         }
         if (found != null && !hasClearCause(found)) {
             // From here on the search also skips new failures, if they have no clear cause. They must not be recorded
@@ -134,7 +134,7 @@ final class BudgetedSearch {
         return (activity, done, total) -> {
             long steps = search.coverage().steps();
             // Record a sample. The text is its label in the HTML report.
-            throughput.at("all presets", steps);
+            throughput.recordSample("all presets", steps);
             String text = steps == 0 ? activity : Phrases.count(steps, "random step");
             Duration time = context.budget().time();
             if (time == null) {
@@ -174,7 +174,7 @@ final class BudgetedSearch {
      * ran, the extension is a separate search of only the tiny presets that enable one of them. If there is no such
      * preset, the main search just goes on.
      */
-    private RandomSearch.@Nullable Found extend() {
+    private RandomSearch.@Nullable Found runExtension() {
         extraSteps += STEPS_PER_EXTENSION;
         List<String> missingOperations = requiredButMissing();
         List<Preset> presets = schedule.presets().stream()
@@ -213,11 +213,11 @@ final class BudgetedSearch {
 
     /** Remembers a known failure for the report. */
     void addKnown(RandomSearch.Found found) {
-        known.add(Failures.signature(found.divergence()));
+        knownSignatures.add(FailureResults.signature(found.divergence()));
     }
 
     /** The budget in words. */
-    String limit() {
+    String describeBudget() {
         Duration time = context.budget().time();
         if (time == null) {
             return String.format(Locale.ROOT, "%,d steps", budgetSteps);
@@ -227,7 +227,7 @@ final class BudgetedSearch {
     }
 
     /** The steps that have run, as a fraction of the default number of steps. The result is at most 1. */
-    double shareOfDefault() {
+    double fractionOfDefaultSteps() {
         return Math.min(1, (double) search.coverage().steps() / schedule.defaultSteps());
     }
 
@@ -238,7 +238,7 @@ final class BudgetedSearch {
 
     /** The signatures of the known failures that the search has met. */
     Set<String> knownFailures() {
-        return known;
+        return knownSignatures;
     }
 
     Throughput throughput() {

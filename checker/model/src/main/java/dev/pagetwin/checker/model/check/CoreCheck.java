@@ -45,7 +45,7 @@ public final class CoreCheck {
 
     private CoreCheck() {}
 
-    private static List<TieModel> ties() {
+    private static List<TieModel> tieModels() {
         List<TieModel> ties = new ArrayList<>();
         for (String preset : SWAP_PRESETS) {
             ties.add(new SwapTieModel(Presets.get(preset)));
@@ -58,14 +58,14 @@ public final class CoreCheck {
     /** Runs the searches, and stops at the first search that does not pass. */
     static CoreReport run(int threads, RunContext context) {
         List<SizedCore> cores = CoreSizes.all();
-        List<TieModel> ties = ties();
+        List<TieModel> ties = tieModels();
         int parts = cores.size() + ties.size();
         List<CoreSearch> searches = new ArrayList<>();
         long states = 0;
         for (SizedCore core : cores) {
             context.progress().at("searching " + core.core(), searches.size(), parts);
             CoreExplorer.Outcome outcome = CoreExplorer.explore(core, context.stop());
-            searches.add(evidence(core, outcome));
+            searches.add(describeSearch(core, outcome));
             if (!outcome.exhausted()) {
                 // The search has failed, or was interrupted before it had visited every state.
                 return new CoreReport(/* summary= */ "", searches);
@@ -77,7 +77,7 @@ public final class CoreCheck {
         for (TieModel model : ties) {
             context.progress().at("tying a core to " + model.name(), searches.size(), parts);
             SearchResult result = new Search(model, options).run();
-            searches.add(evidence(model, result));
+            searches.add(describeSearch(model, result));
             if (result.status() != SearchResult.Status.EXHAUSTED) {
                 return new CoreReport(/* summary= */ "", searches);
             }
@@ -91,10 +91,10 @@ public final class CoreCheck {
     }
 
     /** Describes the search of a core. */
-    public static CoreSearch evidence(SizedCore core, CoreExplorer.Outcome outcome) {
+    public static CoreSearch describeSearch(SizedCore core, CoreExplorer.Outcome outcome) {
         String broken = outcome.broken();
         if (broken != null) {
-            return failure(
+            return failedSearch(
                     core.name(),
                     "breaks " + broken,
                     outcome.trace().stream().map(CoreStep::toString).toList());
@@ -106,7 +106,7 @@ public final class CoreCheck {
     }
 
     /** Describes the result of a search that ties a core to the running code. */
-    public static CoreSearch evidence(TieModel model, SearchResult result) {
+    public static CoreSearch describeSearch(TieModel model, SearchResult result) {
         SearchResult.Violation violation = result.violation();
         if (violation == null) {
             // The reason says why the search has stopped early. It is null if every state was visited.
@@ -116,13 +116,13 @@ public final class CoreCheck {
                     : model.name() + " was not exhausted: " + reason;
             return new CoreSearch(model.name(), message, List.of(), /* exhausted= */ reason == null);
         }
-        return failure(
+        return failedSearch(
                 model.name(),
                 violation.property(),
                 model.steps(violation.trace()).stream().map(OpText::of).toList());
     }
 
-    private static CoreSearch failure(String name, String problem, List<String> steps) {
+    private static CoreSearch failedSearch(String name, String problem, List<String> steps) {
         List<String> trace = new ArrayList<>();
         for (String step : steps) {
             trace.add(String.format(Locale.ROOT, "%3d  %s", trace.size() + 1, step));

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.check;
 
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.model.report.Scope;
+import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
@@ -15,7 +15,7 @@ import java.util.List;
  */
 public final class DesignCoverage {
     /** The name of the result that lists gaps. */
-    public static final String TEST = "coverage";
+    public static final String RESULT_NAME = "coverage";
 
     private DesignCoverage() {}
 
@@ -25,29 +25,29 @@ public final class DesignCoverage {
     }
 
     /** A short note for each broken hardware rule that does not justify a failure. */
-    static List<String> needingReview(List<String> rules) {
+    static List<String> reviewNotes(List<String> rules) {
         return rules.stream()
                 .map(rule -> rule + " is broken, which needs review")
                 .toList();
     }
 
     /** The note for a design that is correct, but makes other choices than the reference implementation. */
-    static String otherChoices(String where) {
+    static String noteOnOtherChoices(String where) {
         return "chooses otherwise than the reference in " + where + "; see --strict";
     }
 
     /** One line that lists the reasons for which runs were skipped; no line if there are none. */
-    static List<String> inapplicable(Collection<String> reasons) {
-        return reasons.isEmpty() ? List.of() : List.of(Scope.skippedRuns(String.join("; ", reasons)));
+    static List<String> skippedRunsLine(Collection<String> reasons) {
+        return reasons.isEmpty() ? List.of() : List.of(ScopeSummary.skippedRuns(String.join("; ", reasons)));
     }
 
     /** A result for what the design needs for a PASS and did not get; none if nothing is missing. */
-    public static List<TestResult> gaps(Design design) {
+    public static List<TestResult> gapResults(Design design) {
         List<String> untested = design.untested();
         if (untested.isEmpty()) {
             return List.of();
         }
-        return withRemedy(List.of(ModelVerdicts.judge(new Gaps(TEST, untested))), design);
+        return withAdviceOnGaps(List.of(ModelVerdicts.judge(new Gaps(RESULT_NAME, untested))), design);
     }
 
     /** The design's gaps after a search of all presets that has found no failure. */
@@ -58,11 +58,11 @@ public final class DesignCoverage {
     }
 
     /** Adds the design's advice on closing its gaps to the last result that lists gaps. */
-    public static List<TestResult> withRemedy(List<TestResult> tests, Design design) {
+    public static List<TestResult> withAdviceOnGaps(List<TestResult> tests, Design design) {
         List<TestResult> results = new ArrayList<>(tests);
         for (int i = results.size() - 1; i >= 0; i--) {
             TestResult result = results.get(i);
-            if (result.isInconclusive() && result.name().equals(TEST)) {
+            if (result.isInconclusive() && result.name().equals(RESULT_NAME)) {
                 results.set(i, result.withDetail(String.join("\n", design.remedy())));
                 break;
             }

@@ -55,13 +55,13 @@ public record DesignTarget(
     public RunResult shrink(Path file, RunContext context) {
         CexFile cexFile = CexFiles.read(file);
         Counterexample cex = cexFile.counterexample();
-        Design subject = designOf(cex, design);
+        Design subject = designToRun(cex, design);
         if (subject == null) {
-            throw new BadInput(cexFile.name() + ": " + unknown(cex));
+            throw new BadInput(cexFile.name() + ": " + unknownDesignMessage(cex));
         }
         // This throws BadInput if the machine is too large for an exhaustive search.
         CexFiles.check(cexFile, exhaustive != null ? ReplayCost.tooManyOperations(cex) : null);
-        Shrinking shrinking = new Shrinking(file, cexFile, context);
+        ShrinkResults shrinking = new ShrinkResults(file, cexFile, context);
         Divergence found =
                 Run.of(cex.bounds(), subject, cex.compare(), cex.ops()).divergence();
         Divergence recorded = cex.divergence();
@@ -74,8 +74,8 @@ public record DesignTarget(
         }
         Explorer explorer = exhaustive;
         Counterexample shrunk = explorer == null
-                ? CexFileShrinker.shrunk(cex, subject, context.stop())
-                : explorer.shortest(cexFile, subject, context);
+                ? CexFileShrinker.shrink(cex, subject, context.stop())
+                : explorer.findShortestCounterexample(cexFile, subject, context);
         if (shrunk == null) {
             // A limit has ended the exhaustive search.
             return shrinking.notProven();
@@ -93,7 +93,7 @@ public record DesignTarget(
      *
      * @throws BadInput if a design is given for a seeded bug's counterexample
      */
-    public static @Nullable Design designOf(Counterexample cex, @Nullable Design given) {
+    public static @Nullable Design designToRun(Counterexample cex, @Nullable Design given) {
         String id = cex.bug();
         if (id == null) {
             if (given != null) {
@@ -110,7 +110,7 @@ public record DesignTarget(
     }
 
     /** The error message for a file whose design is unknown. */
-    public static String unknown(Counterexample cex) {
+    public static String unknownDesignMessage(Counterexample cex) {
         String bug = cex.bug();
         return bug == null
                 ? "the design " + cex.design() + " is not built in; give yours with --design"

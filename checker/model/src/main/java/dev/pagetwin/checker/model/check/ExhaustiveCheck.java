@@ -45,7 +45,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param design the scheme for managing memory tags that is under test
  * @param compare what is compared after each step
- * @param wanted the seeded (deliberately planted) bug to look for, or null for any divergence
+ * @param wantedBug the seeded (deliberately planted) bug to look for, or null for any divergence
  * @param presets the names of the presets. If the list is empty, the default is the preset of the wanted bug. If no bug
  *     is wanted either, the default is all presets that are small enough
  * @param specOnly whether to search the specification alone, without the design
@@ -53,20 +53,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     Ignored if the design is not known to allow that
  * @param depth the maximum number of steps
  * @param maxStates the limit on states. Once a search has found more, it starts no further level of depth
- * @param table the file for the table of results, or null. A later command reuses the rows of an interrupted command
+ * @param tablePath the file for the table of results, or null. A later command reuses the rows of an interrupted command
  */
 public record ExhaustiveCheck(
         Design design,
         Compare compare,
-        @Nullable SeededBug wanted,
+        @Nullable SeededBug wantedBug,
         List<String> presets,
         boolean specOnly,
         boolean symmetry,
         int depth,
         long maxStates,
-        @Nullable Path table) {
+        @Nullable Path tablePath) {
     /** A check of every state of some presets, without a limit, and with symmetry only if the design declares it. */
-    public static ExhaustiveCheck of(Design design, Compare compare, List<String> presets) {
+    public static ExhaustiveCheck ofAllStates(Design design, Compare compare, List<String> presets) {
         return new ExhaustiveCheck(
                 design,
                 compare,
@@ -89,7 +89,7 @@ public record ExhaustiveCheck(
      */
     public RunResult run(
             Explorer explorer,
-            @Nullable Remote remote,
+            @Nullable ClusterAndDesignName remote,
             String engine,
             boolean verbose,
             FailureWriter writer,
@@ -110,7 +110,7 @@ public record ExhaustiveCheck(
     private SearchOutcome search(
             List<Question> questions,
             Explorer explorer,
-            @Nullable Remote remote,
+            @Nullable ClusterAndDesignName remote,
             String engine,
             boolean verbose,
             FailureWriter writer,
@@ -118,8 +118,8 @@ public record ExhaustiveCheck(
         Throughput throughput = new Throughput();
         // The reference design is pagetwin's own correct implementation. When it runs without a seeded bug, each
         // operation that a preset enables must run at least once.
-        boolean requiresEveryOperation = wanted == null && design == Designs.reference();
-        TableFile tableFile = table == null ? null : new TableFile(table, design, requiresEveryOperation);
+        boolean requiresEveryOperation = wantedBug == null && design == Designs.reference();
+        TableFile tableFile = tablePath == null ? null : new TableFile(tablePath, design, requiresEveryOperation);
         Function<Question, ExplorationResult> searcher = question -> {
             if (remote == null) {
                 return explorer.explore(question, context.stop(), context.progress(), throughput);
@@ -142,7 +142,7 @@ public record ExhaustiveCheck(
         }
         notes.addAll(tableNotes);
 
-        Counterexample cex = counterexample(lastRow, wanted);
+        Counterexample cex = counterexample(lastRow, wantedBug);
         String cexFileName = cex == null ? null : cex.id() + Counterexamples.EXTENSION;
         ExploreReport report = new ExploreReport(
                 summary.heading() + ", " + engine,
@@ -155,12 +155,12 @@ public record ExhaustiveCheck(
                 design.untested());
         RunResult result = new RunResult(
                 testResults(report, cex, writer, context),
-                verbose ? report.lines() : summary.briefLines(report, tableNotes),
+                verbose ? report.verboseLines() : summary.briefLines(report, tableNotes),
                 report.conclusion(),
                 report.json(),
                 verdictLine ->
-                        ExplorePage.of(report, Failures.link(cex), throughput).html(verdictLine));
-        return new SearchOutcome(result, report.forReview());
+                        ExplorePage.of(report, FailureResults.linksToPage(cex), throughput).html(verdictLine));
+        return new SearchOutcome(result, report.monitorsForReview());
     }
 
     /**
@@ -174,7 +174,7 @@ public record ExhaustiveCheck(
             RunContext context) {
         List<ExplorationResult> rows = new ArrayList<>();
         for (Question question : questions) {
-            ExplorationResult row = tableFile == null ? null : tableFile.reuse(question);
+            ExplorationResult row = tableFile == null ? null : tableFile.reuseSavedRow(question);
             if (row == null) {
                 row = searcher.apply(question);
                 if (tableFile != null) {
@@ -195,7 +195,7 @@ public record ExhaustiveCheck(
     private List<TestResult> testResults(
             ExploreReport report, @Nullable Counterexample cex, FailureWriter writer, RunContext context) {
         // withRemedy() adds the design's advice on how to get its untested parts tested.
-        List<TestResult> tests = new ArrayList<>(DesignCoverage.withRemedy(report.tests(), design));
+        List<TestResult> tests = new ArrayList<>(DesignCoverage.withAdviceOnGaps(report.tests(), design));
         if (cex != null) {
             tests.add(writer.write(cex, design, /* notes= */ List.of()));
         }
@@ -217,7 +217,7 @@ public record ExhaustiveCheck(
      * <p>A design can declare {@code @Sometimes} conditions, which some test must reach. They may need other presets,
      * so only the random search judges them.
      */
-    public RunResult runBesideSearch(FailureWriter writer, RunContext context) {
+    public RunResult runInJUnitSuite(FailureWriter writer, RunContext context) {
         List<Question> questions;
         try {
             // A "trusting" search assumes that the specification is correct, and saves time by not checking the
@@ -227,7 +227,7 @@ public record ExhaustiveCheck(
                     .toList();
         } catch (Unsupported limit) {
             // Report the design's untested parts, and why this search was skipped.
-            List<TestResult> tests = new ArrayList<>(DesignCoverage.gaps(design));
+            List<TestResult> tests = new ArrayList<>(DesignCoverage.gapResults(design));
             tests.add(ModelVerdicts.judge(new Inapplicable("exhaustive search", String.valueOf(limit.getMessage()))));
             return new RunResult(tests, List.of());
         }
@@ -242,13 +242,13 @@ public record ExhaustiveCheck(
                 context);
         RunResult result = outcome.result();
         List<TestResult> tests = result.tests().stream()
-                .filter(test -> !test.name().equals(ExploreReport.SOMETIMES))
+                .filter(test -> !test.name().equals(ExploreReport.SOMETIMES_RESULT_NAME))
                 .toList();
         // A test prints only the conclusion, so the conclusion must also name the rules that need review.
         List<String> parts = new ArrayList<>();
         // The conclusion of a pass can stay. Otherwise count the results anew, without the @Sometimes result.
         parts.add(result.verdict() == Verdict.PASS ? result.conclusion() : new RunResult(tests, List.of()).counts());
-        parts.addAll(DesignCoverage.needingReview(outcome.rulesForReview()));
+        parts.addAll(DesignCoverage.reviewNotes(outcome.rulesForReview()));
         return new RunResult(tests, List.of(), String.join("; ", parts), /* json= */ null, /* html= */ null);
     }
 
@@ -268,6 +268,6 @@ public record ExhaustiveCheck(
             return null;
         }
         // The failing steps are already a shortest run. They are only simplified and described.
-        return ExhaustiveTraceSimplifier.shortest(design, last.compare(), wanted, last.question().preset(), failing);
+        return ExhaustiveTraceSimplifier.toCounterexample(design, last.compare(), wanted, last.question().preset(), failing);
     }
 }

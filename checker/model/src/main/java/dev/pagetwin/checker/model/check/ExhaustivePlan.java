@@ -26,7 +26,7 @@ record ExhaustivePlan(ExhaustiveCheck check) {
         if (!check.presets().isEmpty()) {
             return PresetSelection.expandNames("--preset", check.presets());
         }
-        SeededBug wanted = check.wanted();
+        SeededBug wanted = check.wantedBug();
         return wanted == null ? Presets.exhaustible() : List.of(Presets.get(wanted.preset()));
     }
 
@@ -34,7 +34,7 @@ record ExhaustivePlan(ExhaustiveCheck check) {
     List<Question> questions() {
         Design design = check.design();
         List<Preset> presets = DesignPresets.supportedBy(selectedPresets(), design);
-        if (!check.specOnly() && check.wanted() == null) {
+        if (!check.specOnly() && check.wantedBug() == null) {
             presets = DesignPresets.onEachCpu(presets, design);
         }
         List<Question> questions = new ArrayList<>();
@@ -43,7 +43,7 @@ record ExhaustivePlan(ExhaustiveCheck check) {
         }
         if (!check.specOnly()) {
             // The search must be able to save and restore the design's state.
-            Explorer.checkSaves(design, questions.get(0).preset());
+            Explorer.requireSnapshots(design, questions.get(0).preset());
         }
         boolean isUnlimited = check.depth() == Question.ANY && check.maxStates() == Long.MAX_VALUE;
         if (isUnlimited) {
@@ -57,7 +57,7 @@ record ExhaustivePlan(ExhaustiveCheck check) {
         Design design = check.design();
         // Both variants take over the design's settings for when tags are saved and zeroed. The first variant also
         // changes the values that programs store, so that all four bits of a tag are tested.
-        Preset adapted = check.wanted() == null
+        Preset adapted = check.wantedBug() == null
                 ? DesignPresets.forExhaustiveSearch(preset, design)
                 : DesignPresets.withProfileOfDesign(preset, design);
         // A question without a design searches the specification alone.
@@ -78,13 +78,13 @@ record ExhaustivePlan(ExhaustiveCheck check) {
      * step. A search never continues from a state that differs, so it would never reach the expected failure.
      */
     private @Nullable SeededBug onlyBugToReport() {
-        SeededBug wanted = check.wanted();
+        SeededBug wanted = check.wantedBug();
         return wanted == null || wanted.compare() == Compare.RESULTS ? null : wanted;
     }
 
     /** A serializable description of the search, for cluster workers. */
-    PairModelSource modelSource(Question question, Remote remote) {
-        SeededBug wanted = check.wanted();
+    PairModelSource modelSource(Question question, ClusterAndDesignName remote) {
+        SeededBug wanted = check.wantedBug();
         DesignName name = wanted == null ? remote.design() : new DesignName(wanted.id(), "", List.of());
         SeededBug bug = onlyBugToReport();
         String bugId = bug == null ? null : bug.id();

@@ -6,8 +6,8 @@ import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.Question;
 import dev.pagetwin.checker.model.report.ExploreReport;
-import dev.pagetwin.checker.model.report.Scope;
-import dev.pagetwin.checker.model.report.Scope.Heading;
+import dev.pagetwin.checker.model.report.ScopeSummary;
+import dev.pagetwin.checker.model.report.ScopeSummary.Heading;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.preset.Preset;
@@ -42,7 +42,7 @@ final class ExhaustiveSummary {
         if (check.specOnly()) {
             return "the specification alone" + symmetry;
         }
-        SeededBug wanted = check.wanted();
+        SeededBug wanted = check.wantedBug();
         String bug = wanted == null ? "" : " with bug " + wanted.id();
         return "design " + design.name() + bug + symmetry;
     }
@@ -50,38 +50,38 @@ final class ExhaustiveSummary {
     /** The lines that are printed without {@code --verbose}: what was tested and, after a pass, what was not. */
     List<String> briefLines(ExploreReport report, List<String> tableNotes) {
         List<ExplorationResult> rows = report.rows();
-        Scope scope = new Scope(describeTested(rows));
+        ScopeSummary scope = new ScopeSummary(describeTested(rows));
         if (rows.stream().anyMatch(row -> row.failing() != null)) {
             List<String> lines = new ArrayList<>(scope.lines());
             // A failure of the specification alone has no counterexample file, so its steps are printed here.
             lines.addAll(report.traceOfSpecification());
             return lines;
         }
-        scope.add(Heading.REVIEW, DesignCoverage.needingReview(report.forReview()))
+        scope.add(Heading.REVIEW, DesignCoverage.reviewNotes(report.monitorsForReview()))
                 .add(Heading.NOTE, notesOnOtherChoices(rows))
                 .add(Heading.NOTE, tableNotes)
                 // This command runs a model, and never Linux's own code.
-                .add(Heading.NOT_TESTED, Scope.LINUX)
+                .add(Heading.NOT_TESTED, ScopeSummary.REAL_LINUX)
                 .add(Heading.NOT_TESTED, "larger machines, and other combinations of features")
                 // Reservations are the parts of the design that were not checked.
                 .add(Heading.NOT_TESTED, design.reservations())
                 .add(
                         Heading.NOT_TESTED,
-                        DesignCoverage.inapplicable(DesignPresets.skipReasons(plan.selectedPresets(), design)));
-        if (!report.coverage().neverRan().isEmpty()) {
-            scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(3, report.coverage().neverRan()));
+                        DesignCoverage.skippedRunsLine(DesignPresets.skipReasons(plan.selectedPresets(), design)));
+        if (!report.coverage().operationsNeverRun().isEmpty()) {
+            scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(3, report.coverage().operationsNeverRun()));
         }
         // The summary must stay short. It leaves room for the verdict and one other line, and refers to --verbose for
         // the rest.
-        return scope.linesAbove(report.conclusion(), /* otherLines= */ 1, "--verbose");
+        return scope.linesAboveVerdict(report.conclusion(), /* otherLines= */ 1, "--verbose");
     }
 
     /** Says what was tested: the subject, the presets and their largest sizes. */
     private String describeTested(List<ExplorationResult> rows) {
         List<Preset> searched =
                 rows.stream().map(row -> row.question().preset()).toList();
-        SeededBug wanted = check.wanted();
-        String subject = wanted == null ? Scope.subject(design) : "the seeded bug " + wanted.id();
+        SeededBug wanted = check.wantedBug();
+        String subject = wanted == null ? ScopeSummary.describeDesign(design) : "the seeded bug " + wanted.id();
         boolean complete = rows.stream().allMatch(row -> row.isExhausted() && row.failing() == null);
         int processes = largest(searched, Bounds::mms);
         String tested = check.specOnly() ? "the specification alone" : subject + " against the specification";
@@ -131,7 +131,7 @@ final class ExhaustiveSummary {
         long differing = rows.stream().mapToLong(ExplorationResult::differing).sum();
         return differing == 0
                 ? List.of()
-                : List.of(DesignCoverage.otherChoices(Phrases.count(differing, "transition")));
+                : List.of(DesignCoverage.noteOnOtherChoices(Phrases.count(differing, "transition")));
     }
 
     /** A note if symmetry reduction was requested, but could not be used everywhere. */

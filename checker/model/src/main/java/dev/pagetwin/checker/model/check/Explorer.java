@@ -8,7 +8,7 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.explain.Proof;
+import dev.pagetwin.checker.model.explain.ShortestRunProof;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.PairModelSource;
@@ -41,7 +41,7 @@ public record Explorer(Options options) {
      *
      * @throws BadInput if it cannot
      */
-    static void checkSaves(Design design, Preset preset) {
+    static void requireSnapshots(Design design, Preset preset) {
         try {
             design.boot(preset.bounds()).snapshot();
         } catch (RuntimeException | LinkageError e) {
@@ -81,10 +81,10 @@ public record Explorer(Options options) {
             Throughput throughput,
             Exploration.Searcher<IOException> searcher) {
         String name = question.preset().name();
-        throughput.at(name, 0);
+        throughput.recordSample(name, 0);
         Options watched = options.withObserver(progress -> {
-            throughput.at(name, progress.distinct());
-            show(name, progress, reporter);
+            throughput.recordSample(name, progress.distinct());
+            showProgress(name, progress, reporter);
         });
         try {
             return Exploration.of(question, watched, searcher);
@@ -96,7 +96,7 @@ public record Explorer(Options options) {
     }
 
     /** Reports the progress of a search. */
-    public static void show(String name, SearchProgress progress, Progress reporter) {
+    public static void showProgress(String name, SearchProgress progress, Progress reporter) {
         // The estimate of the states left is negative until the search can make an estimate.
         String left = progress.left() < 0 ? "" : String.format(Locale.ROOT, ", about %,d left", progress.left());
         String status = String.format(
@@ -113,7 +113,7 @@ public record Explorer(Options options) {
 
     /** The shortest counterexample with the same failure, or null if a limit ended the search. */
     @Nullable
-    Counterexample shortest(CexFile file, Design design, RunContext context) {
+    Counterexample findShortestCounterexample(CexFile file, Design design, RunContext context) {
         Counterexample cex = file.counterexample();
         if (cex.compare() == Compare.RESULTS) {
             throw new BadInput(file.name() + ": --exhaustive compares states, and this file compares "
@@ -126,11 +126,11 @@ public record Explorer(Options options) {
             throw new BadInput(file.name() + ": has race=lock, which --exhaustive does not search");
         }
         // The proof is a breadth-first search for the same failure in fewer steps.
-        Proof proof = new Proof(cex, design);
-        Question question = proof.question(design.origin().allowsSymmetryInProofs());
-        checkSaves(design, question.preset());
+        ShortestRunProof proof = new ShortestRunProof(cex, design);
+        Question question = proof.searchForShorterRun(design.origin().allowsSymmetryInProofs());
+        requireSnapshots(design, question.preset());
         ExplorationResult answer = explore(question, context.stop(), context.progress(), new Throughput());
         boolean isConclusive = answer.failing() != null || answer.outcome().status() == SearchResult.Status.EXHAUSTED;
-        return isConclusive ? proof.proven(answer) : null;
+        return isConclusive ? proof.shortestCounterexample(answer) : null;
     }
 }

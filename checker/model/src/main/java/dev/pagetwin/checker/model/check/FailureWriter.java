@@ -9,7 +9,7 @@ import java.util.List;
 @FunctionalInterface
 public interface FailureWriter {
     /**
-     * Writes the file, and returns {@link Failures#of} with the report as its detail.
+     * Writes the file, and returns {@link FailureResults#resultWithoutFile} with the report as its detail.
      *
      * @param notes lines on how the failure was found
      */

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.guard.Watchdog;
-import dev.pagetwin.checker.model.report.Scope;
+import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
     private RunResult runEach(List<Path> files) {
         Design design = selected == null ? Designs.reference() : selected;
         StepFileRunner stepFiles = new StepFileRunner(design, compare, context);
-        Replays replays = new Replays(selected, compare);
+        CexFileReplayer replays = new CexFileReplayer(selected, compare);
         List<TestResult> tests = new ArrayList<>();
         for (Path file : files) {
             if (context.stop().shouldStop()) {
@@ -41,22 +41,22 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
             }
             context.progress().at(String.valueOf(file.getFileName()), tests.size(), files.size());
             tests.add(
-                    StepFileRunner.accepts(file)
+                    StepFileRunner.isStepFile(file)
                             ? stepFiles.run(file, /* isOnlyFile= */ files.size() == 1)
                             : replays.replay(file));
         }
         replays.showDesignOutput();
-        if (files.size() == 1 && !replays.unreadable().isEmpty()) {
-            throw new BadInput(replays.unreadable());
+        if (files.size() == 1 && !replays.readErrors().isEmpty()) {
+            throw new BadInput(replays.readErrors());
         }
-        replays.unreadable().forEach(context.errors());
+        replays.readErrors().forEach(context.errors());
         boolean failed = tests.stream().anyMatch(TestResult::isNewFailure);
         if (!failed) {
-            tests.addAll(DesignCoverage.gaps(design));
+            tests.addAll(DesignCoverage.gapResults(design));
         }
-        boolean namesDesigns = selected == null && !files.stream().allMatch(StepFileRunner::accepts);
-        String subject = namesDesigns ? "the design that each file names" : Scope.subject(design);
+        boolean namesDesigns = selected == null && !files.stream().allMatch(StepFileRunner::isStepFile);
+        String subject = namesDesigns ? "the design that each file names" : ScopeSummary.describeDesign(design);
         String tested = subject + " against the specification";
-        return FileResults.of(tests, tested, List.of(design), FileResults.counts(tests));
+        return FileResults.summarise(tests, tested, List.of(design), FileResults.describeCounts(tests));
     }
 }

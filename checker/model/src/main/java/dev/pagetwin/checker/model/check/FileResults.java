@@ -4,8 +4,8 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.model.report.Scope;
-import dev.pagetwin.checker.model.report.Scope.Heading;
+import dev.pagetwin.checker.model.report.ScopeSummary;
+import dev.pagetwin.checker.model.report.ScopeSummary.Heading;
 import dev.pagetwin.checker.model.twin.Design;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ public final class FileResults {
     private FileResults() {}
 
     /** Counts the results, for the last line. */
-    public static String counts(List<TestResult> tests) {
+    public static String describeCounts(List<TestResult> tests) {
         RunResult result = new RunResult(tests, List.of());
         if (result.hasFailed()) {
             long failed = tests.stream().filter(TestResult::isNewFailure).count();
@@ -57,11 +57,11 @@ public final class FileResults {
      * @param tested what was tested, in words
      * @param conclusion the text of the last line
      */
-    public static RunResult of(List<TestResult> tests, String tested, List<Design> designs, String conclusion) {
+    public static RunResult summarise(List<TestResult> tests, String tested, List<Design> designs, String conclusion) {
         if (tests.stream().anyMatch(TestResult::isNewFailure)) {
             return new RunResult(tests, List.of(), conclusion, null, null);
         }
-        Scope scope = new Scope(tested).add(Heading.NOT_TESTED, Scope.LINUX);
+        ScopeSummary scope = new ScopeSummary(tested).add(Heading.NOT_TESTED, ScopeSummary.REAL_LINUX);
         List<String> skipReasons = tests.stream()
                 .filter(TestResult::isSkipped)
                 .map(TestResult::message)
@@ -73,7 +73,7 @@ public final class FileResults {
             scope.add(Heading.NOT_TESTED, design.reservations());
             notes.addAll(design.notes());
         }
-        List<String> summary = scope.linesAbove(conclusion, LINES_OF_FILE, "--json");
+        List<String> summary = scope.linesAboveVerdict(conclusion, LINES_OF_FILE, "--json");
         return new RunResult(tests, summary, conclusion, new Document(notes), null);
     }
 }

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.TargetReplay;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -34,23 +34,23 @@ public final class LastFailure {
         TargetReplay replay = Watchdog.watch(() -> TargetReplay.of(last, design, compare));
         Counterexample failed = replay.failure();
         Divergence divergence = replay.divergence();
-        if (failed == null || divergence == null || context.baseline().accepts(Failures.signature(divergence))) {
+        if (failed == null || divergence == null || context.baseline().accepts(FailureResults.signature(divergence))) {
             return null;
         }
         // The steps may now show another bug, which needs only some of them.
         Preset preset = new Preset(last.preset(), "counterexample bounds", failed.bounds(), Preset.MORE, Set.of());
         RandomSearch.Found found = new RandomSearch.Found(preset, failed.ops(), divergence);
-        Counterexample shrunk = new Hunt(context.seed(), context.stop())
-                .design(design, failed.compare(), found)
+        Counterexample shrunk = new RandomFailureShrinker(context.seed(), context.stop())
+                .shrink(design, failed.compare(), found)
                 .withSource(last.source());
-        TestResult test = Failures.writer(context).write(shrunk, design, List.of());
+        TestResult test = FailureResults.fileWriter(context).write(shrunk, design, List.of());
         Document document = new Document(last.id());
         return new RunResult(
-                List.of(test.withSignature(Failures.signature(divergence))),
+                List.of(test.withSignature(FailureResults.signature(divergence))),
                 List.of(),
                 design.name() + " still fails the steps of the last failure; see " + shrunk.id()
                         + Counterexamples.EXTENSION,
                 document,
-                verdict -> new RunPage("check", verdict, List.of(), Failures.link(shrunk), List.of(), document).html());
+                verdict -> new RunPage("check", verdict, List.of(), FailureResults.linksToPage(shrunk), List.of(), document).html());
     }
 }

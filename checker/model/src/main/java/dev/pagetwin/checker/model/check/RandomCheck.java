@@ -18,7 +18,7 @@ import dev.pagetwin.checker.model.random.cluster.ClusterWorkers;
 import dev.pagetwin.checker.model.report.CheckJson;
 import dev.pagetwin.checker.model.report.CheckReport;
 import dev.pagetwin.checker.model.report.CoreReport;
-import dev.pagetwin.checker.model.report.Replayed;
+import dev.pagetwin.checker.model.report.ReplaySummary;
 import dev.pagetwin.checker.model.report.html.CheckPage;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -98,7 +98,7 @@ public final class RandomCheck {
             List<String> presets,
             @Nullable Path counterexamples,
             boolean verbose,
-            @Nullable Remote remote) {
+            @Nullable ClusterAndDesignName remote) {
         public static final Settings DEFAULT =
                 new Settings(List.of(), /* counterexamples= */ null, /* verbose= */ false, /* remote= */ null);
     }
@@ -110,7 +110,7 @@ public final class RandomCheck {
                 compare,
                 settings,
                 context,
-                found -> context.baseline().accepts(Failures.signature(found.divergence())));
+                found -> context.baseline().accepts(FailureResults.signature(found.divergence())));
     }
 
     /** @param isKnown selects the failures that the search continues past */
@@ -161,8 +161,8 @@ public final class RandomCheck {
         // The schedule lists the runs of the search. Its first runs repeat the recorded steps of each seeded bug.
         RunSchedule schedule = new RunSchedule(design, compare, selectedPresets, SeededBugRun.committed());
         // Stage 1: the files.
-        Replays replays = replayFiles();
-        Replayed files = replays.summary();
+        CexFileReplayer replays = replayFiles();
+        ReplaySummary files = replays.summary();
 
         // Stage 2: the random search.
         RandomSearch search = new RandomSearch(schedule, workers());
@@ -205,7 +205,7 @@ public final class RandomCheck {
         CheckReport report = new CheckReport(
                 design.name(),
                 context.seed(),
-                budgeted.limit(),
+                budgeted.describeBudget(),
                 userDesign == null ? files : withBugRuns(files, schedule, search),
                 schedule.describeStressRuns(search.runs()),
                 // The small cases that the search has tested exhaustively.
@@ -233,7 +233,7 @@ public final class RandomCheck {
         if (context.stop().shouldStop()) {
             return CoreReport.NONE;
         }
-        boolean isBelowDefaultBudget = search.shareOfDefault() < 1;
+        boolean isBelowDefaultBudget = search.fractionOfDefaultSteps() < 1;
         if (isBelowDefaultBudget) {
             return new CoreReport("not searched, since the budget is below the default", List.of());
         }
@@ -247,10 +247,10 @@ public final class RandomCheck {
 
     /** Adds the report's own results to {@link #tests}, and packs them with the summary, the JSON and the HTML page. */
     private RunResult result(CheckReport report, List<String> summary, Throughput throughput) {
-        CheckReport.Failure failure = report.divergence();
+        CheckReport.Failure failure = report.failure();
         // withRemedy() adds the design's advice on how to get its untested parts tested.
-        tests.addAll(DesignCoverage.withRemedy(report.tests(), design));
-        List<RunPage.Found> links = Failures.link(failure == null ? null : failure.counterexample());
+        tests.addAll(DesignCoverage.withAdviceOnGaps(report.tests(), design));
+        List<RunPage.Found> links = FailureResults.linksToPage(failure == null ? null : failure.counterexample());
         return new RunResult(
                 tests,
                 summary,
@@ -265,18 +265,18 @@ public final class RandomCheck {
      * Replays the counterexample files in the user's directory. The self-test defaults to pagetwin's own files, each of
      * which must reproduce its seeded bug.
      */
-    private Replays replayFiles() {
+    private CexFileReplayer replayFiles() {
         Path directory = settings.counterexamples();
         if (directory == null && userDesign == null) {
             directory = Counterexamples.directory();
         }
-        Replays replays = Replays.of(
+        CexFileReplayer replays = CexFileReplayer.replayAll(
                 directory == null ? List.of() : CexFiles.below(directory),
                 userDesign,
                 compare,
                 stageContext(0, PERCENT_AFTER_FILES));
-        if (!replays.unreadable().isEmpty()) {
-            throw new BadInput(replays.unreadable());
+        if (!replays.readErrors().isEmpty()) {
+            throw new BadInput(replays.readErrors());
         }
         tests.addAll(replays.tests());
         return replays;
@@ -286,12 +286,12 @@ public final class RandomCheck {
      * The random search begins by replaying, on the design, the recorded runs of pagetwin's seeded bugs. This adds
      * those runs to the counts of replayed files.
      */
-    private Replayed withBugRuns(Replayed files, RunSchedule schedule, RandomSearch search) {
+    private ReplaySummary withBugRuns(ReplaySummary files, RunSchedule schedule, RandomSearch search) {
         // The replays come first in the schedule, and a short search may not get through all of them.
         int replayed = (int) Math.min(search.runs(), schedule.replays());
         int passed = replayed - search.failedReplays();
 
-        Map<String, Integer> skips = new LinkedHashMap<>(files.skips());
+        Map<String, Integer> skips = new LinkedHashMap<>(files.skippedByReason());
         for (SeededBugRun bugRun : SeededBugRun.committed()) {
             String reason = design.skipReason(bugRun.preset().bounds());
             if (reason != null) {
@@ -299,18 +299,18 @@ public final class RandomCheck {
             }
         }
         // "held" counts the replays with the expected result. "onTarget" says that they ran on the user's design.
-        return new Replayed(
-                files.files() + replayed,
-                /* held= */ files.held() + passed,
-                files.findings(),
-                files.bugs(),
+        return new ReplaySummary(
+                files.filesReplayed() + replayed,
+                /* held= */ files.filesAsExpected() + passed,
+                files.unexpectedResults(),
+                files.isReproducedByBugId(),
                 /* onTarget= */ true,
                 skips);
     }
 
     /** The workers that run the random tests: the cluster's workers if there is a cluster, and else local threads. */
     private BatchWorkers workers() {
-        Remote remote = settings.remote();
+        ClusterAndDesignName remote = settings.remote();
         if (remote != null) {
             return new ClusterWorkers(remote.cluster(), remote.design(), design, List.copyOf(settings.presets()));
         }

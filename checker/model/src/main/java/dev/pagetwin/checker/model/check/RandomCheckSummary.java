@@ -4,8 +4,8 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.report.CheckReport;
 import dev.pagetwin.checker.model.report.CheckText;
-import dev.pagetwin.checker.model.report.Scope;
-import dev.pagetwin.checker.model.report.Scope.Heading;
+import dev.pagetwin.checker.model.report.ScopeSummary;
+import dev.pagetwin.checker.model.report.ScopeSummary.Heading;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.spec.preset.Preset;
@@ -39,27 +39,27 @@ record RandomCheckSummary(Design design, boolean isUserDesign, List<Preset> sele
      * @param linesOfCaller gives the number of lines that the caller of the check prints besides these
      */
     List<String> briefLines(CheckReport report, List<String> leftOut, IntSupplier linesOfCaller) {
-        Scope scope = CheckText.scope(report);
-        if (report.divergence() != null) {
+        ScopeSummary scope = CheckText.scope(report);
+        if (report.failure() != null) {
             return scope.lines();
         }
         Set<String> inapplicable = new TreeSet<>(DesignPresets.skipReasons(selectedPresets, design));
         // Add the reasons why files were skipped. The self-test skips only the files that need a real kernel. It needs
         // no such line, since the summary already says that no kernel was tested.
         if (isUserDesign) {
-            inapplicable.addAll(report.replayed().skips().keySet());
+            inapplicable.addAll(report.replayed().skippedByReason().keySet());
         }
-        scope.add(Heading.REVIEW, DesignCoverage.needingReview(report.coverage().forReview()))
+        scope.add(Heading.REVIEW, DesignCoverage.reviewNotes(report.coverage().forReview()))
                 .add(Heading.NOTE, notesOnOtherChoices(report.coverage()))
                 // Reservations are the parts of the design that were not checked.
                 .add(Heading.NOT_TESTED, design.reservations())
                 .add(Heading.NOT_TESTED, leftOut)
-                .add(Heading.NOT_TESTED, DesignCoverage.inapplicable(inapplicable))
+                .add(Heading.NOT_TESTED, DesignCoverage.skippedRunsLine(inapplicable))
                 // The probe measures which parts of the design's own code have run.
                 .add(Heading.COVERAGE, design.probe().coverageNotes());
         // The summary must stay short. Besides the verdict, leave room for one other line and for the caller's lines.
         int otherLines = 1 + linesOfCaller.getAsInt();
-        return scope.linesAbove(report.conclusion(), otherLines, "--verbose");
+        return scope.linesAboveVerdict(report.conclusion(), otherLines, "--verbose");
     }
 
     /** The notes of the full report, for {@code --verbose}, JSON and HTML. */
@@ -87,6 +87,6 @@ record RandomCheckSummary(Design design, boolean isUserDesign, List<Preset> sele
      */
     private static List<String> notesOnOtherChoices(Coverage coverage) {
         List<String> differing = coverage.differing();
-        return differing.isEmpty() ? List.of() : List.of(DesignCoverage.otherChoices(Phrases.first(3, differing)));
+        return differing.isEmpty() ? List.of() : List.of(DesignCoverage.noteOnOtherChoices(Phrases.first(3, differing)));
     }
 }

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
@@ -36,9 +36,9 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
      */
     static ShrunkFailure ofRandomSearch(
             RunSchedule schedule, RandomSearch.Found found, Predicate<RandomSearch.Found> isNew, RunContext context) {
-        Hunt shrinker = new Hunt(context.seed(), context.stop());
+        RandomFailureShrinker shrinker = new RandomFailureShrinker(context.seed(), context.stop());
         Supplier<Counterexample> shrinking =
-                () -> shrinker.searchingAgainIfLong(schedule, found, isNew, context.progress());
+                () -> shrinker.shrinkOrFindShorter(schedule, found, isNew, context.progress());
         return shrinkAndWrite(schedule.design(), schedule.compare(), found, shrinking, context);
     }
 
@@ -51,8 +51,8 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
      * @param compare what is compared after each step of the reference implementation
      */
     static @Nullable ShrunkFailure ofSuite(SuiteCheck suite, Compare compare, RunContext context) {
-        PlannedRun failedRun = suite.failed();
-        RandomSearch.Found found = suite.found();
+        PlannedRun failedRun = suite.failedRun();
+        RandomSearch.Found found = suite.failure();
         if (failedRun == null || found == null) {
             return null;
         }
@@ -66,8 +66,8 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
     /** Shrinks a failure, and does not search for a shorter one. */
     private static ShrunkFailure shrinkOnce(
             Design design, Compare compare, RandomSearch.Found found, RunContext context) {
-        Hunt shrinker = new Hunt(context.seed(), context.stop());
-        return shrinkAndWrite(design, compare, found, () -> shrinker.design(design, compare, found), context);
+        RandomFailureShrinker shrinker = new RandomFailureShrinker(context.seed(), context.stop());
+        return shrinkAndWrite(design, compare, found, () -> shrinker.shrink(design, compare, found), context);
     }
 
     private static ShrunkFailure shrinkAndWrite(
@@ -81,8 +81,8 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
         try {
             Counterexample cex = shrinking.get();
             // The signature is the text by which a baseline file would list this failure.
-            String signature = Failures.signature(found.divergence());
-            TestResult written = Failures.writer(context).write(cex, design, /* notes= */ List.of());
+            String signature = FailureResults.signature(found.divergence());
+            TestResult written = FailureResults.fileWriter(context).write(cex, design, /* notes= */ List.of());
             String fileName = cex.id() + Counterexamples.EXTENSION;
             return new ShrunkFailure(
                     written.withSignature(signature),

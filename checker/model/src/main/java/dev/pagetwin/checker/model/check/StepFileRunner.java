@@ -7,7 +7,7 @@ import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.script.steps.LineResults;
 import dev.pagetwin.checker.model.script.steps.StepFile;
@@ -49,7 +49,7 @@ public final class StepFileRunner {
     }
 
     /** Whether a file holds model steps. Its name decides first, since a short litmus test can look the same. */
-    public static boolean accepts(Path file) {
+    public static boolean isStepFile(Path file) {
         if (file.toString().endsWith(StepFile.EXTENSION)) {
             return true;
         }
@@ -59,8 +59,8 @@ public final class StepFileRunner {
                 && StepFile.hasOnlySteps(CexFiles.input(file).bytes());
     }
 
-    /** Like {@link #accepts(Path)}, for input that has been read, such as standard input. */
-    public static boolean accepts(CexFiles.Input input) {
+    /** Like {@link #isStepFile(Path)}, for input that has been read, such as standard input. */
+    public static boolean isStepFile(CexFiles.Input input) {
         return input.name().endsWith(StepFile.EXTENSION)
                 || (!input.name().endsWith(".litmus") && StepFile.hasOnlySteps(input.bytes()));
     }
@@ -109,7 +109,7 @@ public final class StepFileRunner {
         // The cleanup finishes all calls, reads every page back and frees it, which can reveal a failure.
         Cleanup.end(run);
         if (run.hasFailed()) {
-            return shrinkAndWrite(path, run, Wrap.words("", "The steps of " + path + " fail in " + Failures.CLEANUP));
+            return shrinkAndWrite(path, run, Wrap.words("", "The steps of " + path + " fail in " + FailureResults.CLEANUP_EXPLANATION));
         }
         Run.showOutput(file.bounds(design), design, compare, ownSteps);
         return ModelVerdicts.judge(new Agreed(path.toString(), lines.wrongResult(), lines.withoutEffect(), notes))
@@ -133,9 +133,9 @@ public final class StepFileRunner {
                 run.machine().bounds(),
                 Preset.MORE,
                 Set.of());
-        Counterexample cex = new Hunt(context.seed(), context.stop())
-                .chainOfOwnOps(design, compare, new RandomSearch.Found(preset, failed.ops(), failed.failure()))
+        Counterexample cex = new RandomFailureShrinker(context.seed(), context.stop())
+                .shrinkWithSameOperationKinds(design, compare, new RandomSearch.Found(preset, failed.ops(), failed.failure()))
                 .withSource("hand-written steps");
-        return Failures.writer(context).write(cex, design, notes);
+        return FailureResults.fileWriter(context).write(cex, design, notes);
     }
 }

@@ -20,10 +20,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * because the random search of {@code check} has covered it.
  *
  * @param summary says what has run
- * @param failed the run that has failed, or null
- * @param found that run's failure, or null
+ * @param failedRun the run that has failed, or null
+ * @param failure that run's failure, or null
  */
-record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nullable Found found) {
+record SuiteCheck(String summary, @Nullable PlannedRun failedRun, RandomSearch.@Nullable Found failure) {
     /**
      * The result of one planned run.
      *
@@ -52,7 +52,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
         for (SuitePart part : parts) {
             context.progress().at("testing " + subject(part), parts.indexOf(part), parts.size());
             List<PlannedRun> planned = plans.get(parts.indexOf(part)).get();
-            List<PlannedRun> runs = spread(planned, search.shareOfDefault());
+            List<PlannedRun> runs = pickEvenly(planned, search.fractionOfDefaultSteps());
             int done = 0;
             // Run in parallel, and start no further run after a new failure.
             List<Supplier<Outcome>> results = WorkerPool.inOrder(
@@ -76,7 +76,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
     }
 
     /** Picks evenly spaced runs. {@code share} is the fraction to pick, from 0 to 1. */
-    private static List<PlannedRun> spread(List<PlannedRun> runs, double share) {
+    private static List<PlannedRun> pickEvenly(List<PlannedRun> runs, double share) {
         int count = (int) Math.ceil(share * runs.size());
         return IntStream.range(0, count)
                 .mapToObj(turn -> runs.get(turn * runs.size() / count))

@@ -33,13 +33,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class TableFile {
     private final Path file;
-    private final Path directory;
+    private final Path savedResultsDirectory;
     private final ExploreTable table;
 
     /** The digest of pagetwin's and the design's code; null if results cannot be kept. */
     private final @Nullable String codeDigest;
 
-    private int reused;
+    private int reusedRows;
 
     /** The JSON form of a finished search, with the memory and the time that it took. */
     private record Saved(SearchResult outcome, long bytes, long nanos) {}
@@ -47,7 +47,7 @@ final class TableFile {
     /** @param strict whether every operation that a preset enables must have run */
     TableFile(Path file, Design design, boolean strict) {
         this.file = file;
-        this.directory = Path.of(file + ".unfinished");
+        this.savedResultsDirectory = Path.of(file + ".unfinished");
         this.table = new ExploreTable(strict);
         this.codeDigest = digestOf(design);
     }
@@ -80,12 +80,12 @@ final class TableFile {
                 question.preset().bounds().toString(),
                 design == null ? "" : design.name(),
                 limits);
-        return directory.resolve(name + ".json");
+        return savedResultsDirectory.resolve(name + ".json");
     }
 
     /** Adds and returns the row that an earlier run has finished; null if there is none. */
     @Nullable
-    ExplorationResult reuse(Question question) {
+    ExplorationResult reuseSavedRow(Question question) {
         Path source = savedFile(question);
         Saved saved = source == null || !Files.isRegularFile(source) ? null : read(source);
         if (saved == null) {
@@ -94,7 +94,7 @@ final class TableFile {
         ExplorationResult row =
                 new ExplorationResult(question, saved.outcome(), /* failing= */ null, saved.bytes(), saved.nanos());
         table.add(row);
-        reused++;
+        reusedRows++;
         return row;
     }
 
@@ -135,18 +135,18 @@ final class TableFile {
     void finish(List<String> left, boolean interrupted) {
         Output.write(file, table.text(left));
         try {
-            if (!interrupted && Files.isDirectory(directory)) {
-                Directories.delete(directory);
+            if (!interrupted && Files.isDirectory(savedResultsDirectory)) {
+                Directories.delete(savedResultsDirectory);
             }
         } catch (IOException e) {
-            throw new BadInput(directory + ": cannot be deleted, " + Output.reason(e));
+            throw new BadInput(savedResultsDirectory + ": cannot be deleted, " + Output.reason(e));
         }
     }
 
     /** The report's note on the rows that did not run again. */
     List<String> notes() {
-        return reused == 0
+        return reusedRows == 0
                 ? List.of()
-                : List.of("kept " + Phrases.count(reused, "row") + " of " + file + " from an interrupted run");
+                : List.of("kept " + Phrases.count(reusedRows, "row") + " of " + file + " from an interrupted run");
     }
 }

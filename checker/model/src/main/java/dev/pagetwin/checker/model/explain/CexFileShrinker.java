@@ -15,14 +15,14 @@ import java.util.Set;
 
 /**
  * Shrinks a counterexample that was read from a file, for the command {@code shrink}. The command first calls
- * {@link #shrunk}. If the steps have changed, it then calls {@link #withRecomputedHarm}, because the file's
+ * {@link #shrink}. If the steps have changed, it then calls {@link #withRecomputedHarm}, because the file's
  * <em>harm</em> (the effect that user space sees, such as lost tags) belongs to the old steps.
  */
 public final class CexFileShrinker {
     private CexFileShrinker() {}
 
     /** Shrinks a counterexample until done or cancelled. Returns the same object if nothing changes. */
-    public static Counterexample shrunk(Counterexample cex, Design design, Stop stop) {
+    public static Counterexample shrink(Counterexample cex, Design design, Stop stop) {
         // Take the failure's identity from a replay and not from the file. An earlier version of the checker may have
         // written the file, without all properties that its steps break now.
         Run replay = Run.of(cex.bounds(), design, cex.compare(), cex.ops());

@@ -56,7 +56,7 @@ public final class CounterexampleDrafts {
      *
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
-    public static Counterexample byHand(Design design, Compare compare, @Nullable String bug, Bounds bounds, Run run) {
+    public static Counterexample ofHandChosenSteps(Design design, Compare compare, @Nullable String bug, Bounds bounds, Run run) {
         ReferenceBug.throwIfReferenceFailsToo(bounds, design, run.ops());
         Minimal minimal = new Minimal(run.ops().size(), /* from= */ null, Minimal.Claim.BY_HAND);
         Counterexample draft = Counterexample.ofFailingRun(
@@ -68,7 +68,7 @@ public final class CounterexampleDrafts {
                 .withIdFromSteps()
                 .withBug(bug)
                 .withEnd(end)
-                .withDescription(DescriptionDraft.of(draft.steps(), end), NO_ROOT_CAUSE);
+                .withDescription(DescriptionDraft.describe(draft.steps(), end), NO_ROOT_CAUSE);
     }
 
     /** A counterexample of the shrunk run, still without harm and description. {@code source} says how it was found. */
@@ -84,11 +84,11 @@ public final class CounterexampleDrafts {
             Counterexample draft, Design design, Preset preset, long steps, Stop stop) {
         Counterexample withHarm =
                 HarmSearch.withHarm(draft, design, preset, Limit.ofSteps(steps).or(stop));
-        return withHarm.withDescription(DescriptionDraft.of(withHarm.steps(), withHarm.end()), NO_ROOT_CAUSE);
+        return withHarm.withDescription(DescriptionDraft.describe(withHarm.steps(), withHarm.end()), NO_ROOT_CAUSE);
     }
 
     /** Gives a counterexample the id and the title of its seeded bug. */
-    static Counterexample namedAfter(SeededBug bug, Counterexample draft) {
+    static Counterexample withNameOfBug(SeededBug bug, Counterexample draft) {
         // Replay looks the bug up by id. A bug outside the catalogue is replayed on its design alone.
         boolean isInCatalogue = SeededBugs.named(bug.id()) != null;
         Counterexample linked = isInCatalogue ? draft.withBug(bug.id()) : draft;

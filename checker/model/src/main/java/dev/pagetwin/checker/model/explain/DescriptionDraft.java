@@ -24,7 +24,7 @@ final class DescriptionDraft {
     private DescriptionDraft() {}
 
     /** Describes a diverging run and its continuation. The last line states the user-visible effect. */
-    static List<String> of(List<Step> steps, @Nullable End end) {
+    static List<String> describe(List<Step> steps, @Nullable End end) {
         List<String> lines = new ArrayList<>();
         int skipped = steps.size() > MAX_STEPS ? steps.size() - LAST_STEPS : 0;
         if (skipped > 0) {

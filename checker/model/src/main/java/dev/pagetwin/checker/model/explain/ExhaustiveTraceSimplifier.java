@@ -42,7 +42,7 @@ public final class ExhaustiveTraceSimplifier {
      *
      * @throws Unsupported if the trace does not fail when it is replayed from boot
      */
-    public static Counterexample shortest(
+    public static Counterexample toCounterexample(
             Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
         // This throws if the reference implementation fails the same steps.
         ReferenceBug.throwIfReferenceFailsToo(preset.bounds(), design, ops);
@@ -56,11 +56,11 @@ public final class ExhaustiveTraceSimplifier {
         if (compare == Compare.PROGRESS) {
             draft = draftOfDeadlock(design, preset, ops);
         } else {
-            Run simplified = plain(preset, design, compare, ops, mustBreak);
+            Run simplified = simplifyKeepingLength(preset, design, compare, ops, mustBreak);
             Minimal lengthClaim = new Minimal(ops.size(), /* from= */ null, Minimal.Claim.SHORTEST);
             draft = describedDraft(design, compare, preset, simplified, lengthClaim);
         }
-        return bug == null ? draft.withIdFromSteps() : CounterexampleDrafts.namedAfter(bug, draft);
+        return bug == null ? draft.withIdFromSteps() : CounterexampleDrafts.withNameOfBug(bug, draft);
     }
 
     /**
@@ -91,7 +91,7 @@ public final class ExhaustiveTraceSimplifier {
                 "exhaustive search");
         // The end of a counterexample holds the failure's effect on user space.
         End end = End.atFailingStep(draft, design);
-        List<String> description = DescriptionDraft.of(draft.steps(), end);
+        List<String> description = DescriptionDraft.describe(draft.steps(), end);
         return draft.withEnd(end).withDescription(description, CounterexampleDrafts.NO_ROOT_CAUSE);
     }
 
@@ -101,7 +101,7 @@ public final class ExhaustiveTraceSimplifier {
      *
      * @throws Unsupported if the run does not fail at its last operation
      */
-    public static Run plain(Preset preset, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
+    public static Run simplifyKeepingLength(Preset preset, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
         Run found = Run.of(preset.bounds(), design, compare, ops);
         boolean tookAllSteps = found.ops().size() == ops.size();
         // A replay that fails too early has not repeated the failure, and counts as no failure.

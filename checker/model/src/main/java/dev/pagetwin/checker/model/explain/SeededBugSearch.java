@@ -33,21 +33,21 @@ public final class SeededBugSearch {
      * The result of searching for a seeded bug.
      *
      * @param bug the seeded bug
-     * @param steps the number of steps executed
+     * @param stepsSearched the number of steps executed
      * @param counterexample the shrunk run, or null if the bug was not reproduced within the limit
-     * @param found the run before shrinking; empty if there is none
+     * @param stepsBeforeShrinking the run before shrinking; empty if there is none
      */
-    public record Detected(
-            SeededBug bug, long steps, @Nullable Counterexample counterexample, List<Op> found) {}
+    public record SearchedBug(
+            SeededBug bug, long stepsSearched, @Nullable Counterexample counterexample, List<Op> stepsBeforeShrinking) {}
 
     /** Runs random tests in the seeded bug's preset until one reproduces it, then shrinks that run. */
-    public Detected bug(SeededBug bug, Compare compare, Limit limit, Progress progress) {
+    public SearchedBug findAndShrink(SeededBug bug, Compare compare, Limit limit, Progress progress) {
         Preset preset = Presets.get(bug.preset());
         RandomSearch search = new RandomSearch(preset, bug.design(), compare);
         RandomSearch.Found found = search.run(seed, limit.or(stop), progress, run -> bug.shownBy(run.divergence()));
         long steps = search.coverage().steps();
         if (found == null) {
-            return new Detected(bug, steps, /* counterexample= */ null, /* found= */ List.of());
+            return new SearchedBug(bug, steps, /* counterexample= */ null, /* found= */ List.of());
         }
         // The shrunk run must fail in the same way, and still break the properties that the bug is known to break.
         FailureIdentity identity = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
@@ -59,6 +59,6 @@ public final class SeededBugSearch {
         long stepsForHarm = Math.max(CounterexampleDrafts.MIN_STEPS_FOR_HARM, steps);
         Counterexample described =
                 CounterexampleDrafts.withHarmAndDescription(draft, bug.design(), preset, stepsForHarm, stop);
-        return new Detected(bug, steps, CounterexampleDrafts.namedAfter(bug, described), found.ops());
+        return new SearchedBug(bug, steps, CounterexampleDrafts.withNameOfBug(bug, described), found.ops());
     }
 }

@@ -42,7 +42,7 @@ public final class CexFacts {
      * Maps the name of each broken built-in property (an invariant or a hardware monitor) to the sentence that states
      * it.
      */
-    public static Map<String, String> sentences(Counterexample cex) {
+    public static Map<String, String> statementsOfBrokenProperties(Counterexample cex) {
         Map<String, String> sentences = new LinkedHashMap<>();
         Invariants.ALL.forEach(invariant -> sentences.put(invariant.name(), invariant.sentence()));
         Monitors.ALL.forEach(monitor -> sentences.put(monitor.name(), monitor.sentence()));
@@ -51,7 +51,7 @@ public final class CexFacts {
     }
 
     /** Maps the name of each broken hardware rule to an explanation: what can go wrong, and where the rule is from. */
-    public static Map<String, List<String>> rationales(Counterexample cex) {
+    public static Map<String, List<String>> explanationsOfBrokenRules(Counterexample cex) {
         Map<String, List<String>> rationales = new LinkedHashMap<>();
         cex.divergence().broken().forEach(name -> rationales.put(name, HardwareRules.explain(name)));
         // A property that is not a hardware rule has no explanation.
@@ -63,11 +63,11 @@ public final class CexFacts {
      * The names and values of the fields at the end of a report: the design (the implementation under test), the
      * machine, what was compared, what is known about shorter runs, and how the failure was found.
      */
-    public static Map<String, String> about(Counterexample cex) {
+    public static Map<String, String> footerFields(Counterexample cex) {
         String bug = cex.bug();
         Map<String, String> fields = new LinkedHashMap<>();
         fields.put("design", cex.design() + (bug == null ? "" : ", with the bug " + bug));
-        fields.putAll(aboutMachine(cex.preset(), cex.bounds()));
+        fields.putAll(machineFields(cex.preset(), cex.bounds()));
         fields.put(
                 "compared",
                 switch (cex.compare()) {
@@ -82,10 +82,10 @@ public final class CexFacts {
     }
 
     /**
-     * The fields of {@link #about} that describe the machine: its size, and its profile, which holds settings such as
+     * The fields of {@link #footerFields} that describe the machine: its size, and its profile, which holds settings such as
      * the kind of swap device.
      */
-    public static Map<String, String> aboutMachine(String preset, Bounds bounds) {
+    public static Map<String, String> machineFields(String preset, Bounds bounds) {
         Map<String, String> fields = new LinkedHashMap<>();
         String devices = bounds.devices() == 1 ? "" : " in " + bounds.devices() + " swap devices";
         // cont() is the number of PTEs in a contpte block, and 0 without contpte.

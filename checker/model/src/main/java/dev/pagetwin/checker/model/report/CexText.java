@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       description;
  *   <li>the steps ({@link StepsText}), the properties that the last step breaks, and the fields that differ after that
  *       step;
- *   <li>the changes of each object, step by step ({@link Lanes});
+ *   <li>the changes of each object, step by step ({@link ObjectTimelines});
  *   <li>why each broken hardware rule matters;
  *   <li>the design and the size of the machine.
  * </ol>
@@ -65,13 +65,13 @@ public final class CexText {
             text.lines.addAll(Wrap.words("why: ", cex.why()));
         }
         text.addHeading("State changes by step");
-        text.lines.addAll(Lanes.lines(recording));
-        CexFacts.rationales(cex).forEach((rule, explanation) -> {
+        text.lines.addAll(ObjectTimelines.lines(recording));
+        CexFacts.explanationsOfBrokenRules(cex).forEach((rule, explanation) -> {
             text.addHeading("The rule " + rule);
             explanation.forEach(line -> text.lines.addAll(Wrap.words("  ", line)));
         });
         text.lines.add("");
-        CexFacts.about(cex).forEach(text::addField);
+        CexFacts.footerFields(cex).forEach(text::addField);
         return text.lines;
     }
 
@@ -95,7 +95,7 @@ public final class CexText {
     /** States the first broken property in full, and only names the others. */
     private void addBrokenProperties(Divergence divergence) {
         String step = "step " + divergence.step();
-        Map<String, String> sentences = CexFacts.sentences(cex);
+        Map<String, String> sentences = CexFacts.statementsOfBrokenProperties(cex);
         List<String> broken = divergence.broken();
         if (!broken.isEmpty()) {
             String firstBroken = broken.get(0);

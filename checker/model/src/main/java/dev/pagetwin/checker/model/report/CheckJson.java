@@ -48,24 +48,24 @@ public record CheckJson(
     public static CheckJson of(CheckReport report) {
         Map<String, Long> blocks = new LinkedHashMap<>();
         report.coverage().blocks().forEach((change, times) -> blocks.put(change.text(), times));
-        CheckReport.Failure diverged = report.divergence();
+        CheckReport.Failure diverged = report.failure();
         return new CheckJson(
                 "check",
                 report.verdict().name().toLowerCase(Locale.ROOT),
-                report.sentence(),
+                report.verdictSentence(),
                 report.interrupted(),
                 report.design(),
                 report.seed(),
-                report.limit(),
+                report.budgetText(),
                 report.coverage().steps(),
-                report.inventory(),
+                report.coverageByPart(),
                 report.notes(),
                 report.presets().stream().map(PresetJson::of).toList(),
                 Ops.KINDS.stream()
-                        .map(kind -> OperationJson.of(kind, report.counts(kind.name())))
+                        .map(kind -> OperationJson.of(kind, report.operationCounts(kind.name())))
                         .toList(),
-                CheckReport.properties()
-                        .map(name -> new PropertyJson(name, report.preconditions(name)))
+                CheckReport.propertyNames()
+                        .map(name -> new PropertyJson(name, report.timesPreconditionMet(name)))
                         .toList(),
                 blocks,
                 races(report.coverage().races()),
@@ -109,21 +109,21 @@ public record CheckJson(
 
     record PresetTiming(double seconds, long stepsPerSecond) {}
 
-    /** See {@link Replayed}. */
+    /** See {@link ReplaySummary}. */
     record ReplayedJson(
             int files,
             int held,
             List<String> findings,
             Map<String, Boolean> bugsCaught,
             @Json.OmitNull @Nullable Map<String, Integer> skippedFiles) {
-        static ReplayedJson of(Replayed replayed) {
+        static ReplayedJson of(ReplaySummary replayed) {
             // onTarget() is true if the user has chosen a design to check. Only then are skipped files listed.
             return new ReplayedJson(
-                    replayed.files(),
-                    replayed.held(),
-                    replayed.findings(),
-                    replayed.bugs(),
-                    replayed.onTarget() ? replayed.skips() : null);
+                    replayed.filesReplayed(),
+                    replayed.filesAsExpected(),
+                    replayed.unexpectedResults(),
+                    replayed.isReproducedByBugId(),
+                    replayed.ranOnChosenDesign() ? replayed.skippedByReason() : null);
         }
     }
 

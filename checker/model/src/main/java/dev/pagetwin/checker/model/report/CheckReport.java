@@ -40,31 +40,31 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * did not.
  *
  * @param design the name of the implementation that was checked
- * @param limit the budget, in words
+ * @param budgetText the budget, in words
  * @param replayed the results of the replayed counterexamples
- * @param realSizes the report's line of text about the stress runs, which use machines of realistic size
- * @param exhausted the report's line of text about the cases that were tested exhaustively
- * @param suite the report's line of text about the further tests of the reference implementation; null if they did not
+ * @param stressRunsText the report's line of text about the stress runs, which use machines of realistic size
+ * @param exhaustedCasesText the report's line of text about the cases that were tested exhaustively
+ * @param suiteText the report's line of text about the further tests of the reference implementation; null if they did not
  *     run
  * @param core the searches of the cores
  * @param presets one row for each preset, with its numbers of steps and runs
- * @param divergence the failure that has ended the search, or null
+ * @param failure the failure that has ended the search, or null
  * @param nanos the elapsed time
  * @param untested further gaps in coverage, such as changed lines of a patch that never ran
  */
 public record CheckReport(
         String design,
         long seed,
-        String limit,
-        Replayed replayed,
-        String realSizes,
-        String exhausted,
-        @Nullable String suite,
+        String budgetText,
+        ReplaySummary replayed,
+        String stressRunsText,
+        String exhaustedCasesText,
+        @Nullable String suiteText,
         CoreReport core,
         List<String> notes,
         List<PresetRow> presets,
         Coverage coverage,
-        @Nullable Failure divergence,
+        @Nullable Failure failure,
         long nanos,
         boolean interrupted,
         List<String> untested) {
@@ -88,22 +88,22 @@ public record CheckReport(
             return new Diverged(design, describeFailure());
         }
         // This is null if the searches of all cores have passed.
-        CoreSearch unpassed = core.unpassed();
+        CoreSearch unpassed = core.firstNotPassed();
         return unpassed == null ? coverageGaps() : unpassed;
     }
 
     private boolean hasFailed() {
-        return divergence != null || hasFailedReplays();
+        return failure != null || hasFailedReplays();
     }
 
     /** A finding describes a replayed counterexample that did not give the expected result. */
     private boolean hasFailedReplays() {
-        return !replayed.findings().isEmpty();
+        return !replayed.unexpectedResults().isEmpty();
     }
 
     /** Whether the check tests a design that the user has chosen, and not the reference implementation. */
     private boolean checksChosenDesign() {
-        return replayed.onTarget();
+        return replayed.ranOnChosenDesign();
     }
 
     /** The number of presets that had at least one run, without the machines of the stress runs. */
@@ -112,11 +112,11 @@ public record CheckReport(
     }
 
     /** The last line: the verdict and why. */
-    public String sentence() {
+    public String verdictSentence() {
         return verdictLine().text();
     }
 
-    /** The two parts of the {@link #sentence}. */
+    /** The two parts of the {@link #verdictSentence}. */
     public VerdictLine verdictLine() {
         return new VerdictLine(verdict(), conclusion());
     }
@@ -128,11 +128,11 @@ public record CheckReport(
 
     private String passMessage() {
         // Scope.SAMPLE is the caveat that another seed may find more.
-        return Phrases.count(coverage.steps(), "random step") + " agree " + Scope.SAMPLE;
+        return Phrases.count(coverage.steps(), "random step") + " agree " + ScopeSummary.SAMPLE_CAVEAT;
     }
 
     /** The number of stress runs. */
-    long runsAtRealSizes() {
+    long stressRunCount() {
         return presets.stream()
                 .filter(PresetRow::isStress)
                 .mapToLong(PresetRow::runs)
@@ -143,19 +143,19 @@ public record CheckReport(
      * Maps the label of each part of the check to a line about what it has covered, for --verbose, JSON and HTML. After
      * a failure of the random tests, only the replays are listed.
      */
-    public Map<String, String> inventory() {
+    public Map<String, String> coverageByPart() {
         Map<String, String> parts = new LinkedHashMap<>();
         parts.put("replayed", replayed.countsAndReasons());
-        if (divergence != null) {
+        if (failure != null) {
             return parts;
         }
         parts.put(
                 "compared",
-                "data, tags, pages, PTEs, slots, and " + properties().count() + " properties");
-        parts.put("real sizes", realSizes);
-        parts.put("exhaustive", exhausted);
-        if (suite != null) {
-            parts.put("also tested", suite);
+                "data, tags, pages, PTEs, slots, and " + propertyNames().count() + " properties");
+        parts.put("real sizes", stressRunsText);
+        parts.put("exhaustive", exhaustedCasesText);
+        if (suiteText != null) {
+            parts.put("also tested", suiteText);
         }
         if (!core.summary().isEmpty()) {
             parts.put("the cores", core.summary());
@@ -170,11 +170,11 @@ public record CheckReport(
 
     private String describeFailure() {
         List<String> reasons = new ArrayList<>();
-        if (divergence != null) {
-            Counterexample cex = divergence.counterexample();
-            String where = (checksChosenDesign() ? design : cex.design()) + " in " + divergence.preset();
+        if (failure != null) {
+            Counterexample cex = failure.counterexample();
+            String where = (checksChosenDesign() ? design : cex.design()) + " in " + failure.preset();
             reasons.add(where + " " + cex.divergence().brief() + " in "
-                    + Phrases.count(cex.steps().size(), "step") + "; see " + divergence.file());
+                    + Phrases.count(cex.steps().size(), "step") + "; see " + failure.file());
         }
         if (hasFailedReplays()) {
             reasons.add(describeFailedReplays());
@@ -187,7 +187,7 @@ public record CheckReport(
     }
 
     private String describeFailedReplays() {
-        int count = replayed.findings().size();
+        int count = replayed.unexpectedResults().size();
         if (checksChosenDesign()) {
             return design + " fails " + Phrases.count(count, "replayed counterexample");
         }
@@ -199,7 +199,7 @@ public record CheckReport(
         if (interrupted) {
             return new Gaps(
                     "coverage",
-                    "interrupted after " + Phrases.count(replayed.files(), "counterexample") + " and "
+                    "interrupted after " + Phrases.count(replayed.filesReplayed(), "counterexample") + " and "
                             + Phrases.count(coverage.steps(), "random step") + ", no divergence so far");
         }
         List<String> reasons = new ArrayList<>(untested);
@@ -207,8 +207,8 @@ public record CheckReport(
         if (!never.isEmpty()) {
             reasons.add("not covered within the budget: " + Phrases.first(MAX_NAMES_IN_MESSAGE, never));
         }
-        if (!replayed.uncaught().isEmpty()) {
-            reasons.add("bugs without a counterexample: " + Phrases.first(MAX_NAMES_IN_MESSAGE, replayed.uncaught()));
+        if (!replayed.bugsNotReproduced().isEmpty()) {
+            reasons.add("bugs without a counterexample: " + Phrases.first(MAX_NAMES_IN_MESSAGE, replayed.bugsNotReproduced()));
         }
         return new Gaps("coverage", reasons);
     }
@@ -229,24 +229,24 @@ public record CheckReport(
     }
 
     /** The properties whose precondition was never met, in catalogue order. */
-    public List<String> neverMet() {
+    public List<String> propertiesNeverMet() {
         return unreached().propertiesNeverMet();
     }
 
     /** The names of all invariants and monitors. */
-    static Stream<String> properties() {
+    static Stream<String> propertyNames() {
         return Stream.concat(
                 Invariants.ALL.stream().map(Invariant::name),
                 Monitors.ALL.stream().map(Monitor::name));
     }
 
     /** How often an operation has succeeded, failed and been rejected. */
-    Coverage.Counts counts(String operation) {
+    Coverage.Counts operationCounts(String operation) {
         return coverage.operations().getOrDefault(operation, new Coverage.Counts());
     }
 
     /** How often the precondition of a property was met. */
-    long preconditions(String property) {
+    long timesPreconditionMet(String property) {
         Map<String, Long> preconditions = coverage.preconditions();
         return preconditions.getOrDefault(property, 0L);
     }
@@ -258,13 +258,13 @@ public record CheckReport(
     public List<TestResult> tests() {
         List<TestResult> tests = new ArrayList<>();
         for (PresetRow row : presets) {
-            if (divergence == null || !divergence.preset().equals(row.preset())) {
+            if (failure == null || !failure.preset().equals(row.preset())) {
                 tests.add(ModelVerdicts.judge(new RandomRuns(row.preset(), row.steps())));
             }
         }
 
         core.searches().forEach(search -> tests.add(ModelVerdicts.judge(search)));
-        if (divergence == null) {
+        if (failure == null) {
             tests.add(ModelVerdicts.judge(coverageGaps()));
         }
         return tests;

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.report.Scope.Heading;
+import dev.pagetwin.checker.model.report.ScopeSummary.Heading;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.checker.model.twin.coverage.RaceCoverage;
 import dev.pagetwin.spec.monitor.BlockChange;
@@ -30,19 +30,19 @@ public final class CheckText {
     }
 
     /** The lines that say what was tested and what was not. After a failure they say only what was tested before it. */
-    public static Scope scope(CheckReport report) {
-        Scope scope = new Scope(describeTested(report));
-        if (report.divergence() != null) {
+    public static ScopeSummary scope(CheckReport report) {
+        ScopeSummary scope = new ScopeSummary(describeTested(report));
+        if (report.failure() != null) {
             return scope;
         }
-        Replayed replayed = report.replayed();
+        ReplaySummary replayed = report.replayed();
         // onTarget() is true if the user has chosen a design. Otherwise the check also tests itself on the seeded bugs.
-        if (!replayed.onTarget()) {
-            int bugs = replayed.bugs().size();
-            String caught = replayed.caught() == bugs ? "all " : replayed.caught() + " of ";
+        if (!replayed.ranOnChosenDesign()) {
+            int bugs = replayed.isReproducedByBugId().size();
+            String caught = replayed.reproducedBugCount() == bugs ? "all " : replayed.reproducedBugCount() + " of ";
             scope.add(Heading.SELF_TEST, "caught " + caught + Phrases.count(bugs, "seeded (deliberately planted) bug"));
         }
-        scope.add(Heading.NOT_TESTED, Scope.LINUX);
+        scope.add(Heading.NOT_TESTED, ScopeSummary.REAL_LINUX);
         List<String> neverRan = report.unreached().operationsPerhapsRuledOut();
         if (!neverRan.isEmpty()) {
             scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(OPERATIONS_NAMED, neverRan));
@@ -51,20 +51,20 @@ public final class CheckText {
     }
 
     private static String describeTested(CheckReport report) {
-        Replayed replayed = report.replayed();
+        ReplaySummary replayed = report.replayed();
         List<String> parts = new ArrayList<>();
         if (report.coverage().steps() > 0) {
             parts.add(Phrases.count(report.coverage().steps(), "random step") + " on "
                     + Phrases.count(report.presetsRun(), "small machine"));
         }
-        if (report.runsAtRealSizes() > 0) {
-            parts.add(Phrases.count(report.runsAtRealSizes(), "run") + " at real sizes");
+        if (report.stressRunCount() > 0) {
+            parts.add(Phrases.count(report.stressRunCount(), "run") + " at real sizes");
         }
-        if (replayed.onTarget() && replayed.files() > 0) {
-            parts.add("the steps of " + Phrases.count(replayed.files(), "seeded bug"));
+        if (replayed.ranOnChosenDesign() && replayed.filesReplayed() > 0) {
+            parts.add("the steps of " + Phrases.count(replayed.filesReplayed(), "seeded bug"));
         }
         boolean isReference = report.design().equals(Designs.reference().name());
-        return (isReference ? Scope.subject(Designs.reference()) : report.design()) + " against the specification: "
+        return (isReference ? ScopeSummary.describeDesign(Designs.reference()) : report.design()) + " against the specification: "
                 + (parts.isEmpty() ? "no run has ended" : String.join(", ", parts)) + "; seed " + report.seed();
     }
 
@@ -72,22 +72,22 @@ public final class CheckText {
     public static List<String> details(CheckReport report) {
         CheckText text = new CheckText(report);
         text.addPresets();
-        if (report.divergence() == null) {
+        if (report.failure() == null) {
             text.addOperations();
             text.addProperties();
             text.addContpteBlocks();
             text.addRaces();
             List<String> never = report.neverReached();
             text.addSection("never reached", never);
-            List<String> unmet = report.neverMet();
+            List<String> unmet = report.propertiesNeverMet();
             // Skip this section if the previous one has already named all of these properties.
             if (!never.containsAll(unmet)) {
                 text.addSection("preconditions not met", unmet);
             }
         }
         text.lines.add("");
-        report.inventory().forEach((heading, item) -> text.lines.addAll(Scope.row(heading, item)));
-        report.notes().forEach(note -> text.lines.addAll(Scope.row("note", note)));
+        report.coverageByPart().forEach((heading, item) -> text.lines.addAll(ScopeSummary.row(heading, item)));
+        report.notes().forEach(note -> text.lines.addAll(ScopeSummary.row("note", note)));
         text.lines.add("");
         return text.lines;
     }
@@ -103,7 +103,7 @@ public final class CheckText {
     private void addOperations() {
         Table table = new Table("operation", ">taken", ">failed", ">rejected", ">for reasons");
         for (OpKind kind : Ops.KINDS) {
-            Coverage.Counts counts = report.counts(kind.name());
+            Coverage.Counts counts = report.operationCounts(kind.name());
             table.row(
                     kind.name(),
                     counts.taken(),
@@ -116,7 +116,7 @@ public final class CheckText {
 
     private void addProperties() {
         Table table = new Table("property", ">precondition met");
-        CheckReport.properties().forEach(name -> table.row(name, report.preconditions(name)));
+        CheckReport.propertyNames().forEach(name -> table.row(name, report.timesPreconditionMet(name)));
         addTable(table);
     }
 

@@ -16,7 +16,7 @@ public final class CheckoutPaths {
     private CheckoutPaths() {}
 
     /** The source files of the architecture code that a built-in design runs. */
-    public static List<String> archCode(Design design, Bounds bounds) {
+    public static List<String> archSourceFiles(Design design, Bounds bounds) {
         Set<Class<?>> classes = new LinkedHashSet<>(design.origin().classes());
         // Boot a kernel to learn which classes it uses. A nested class is in the file of its top-level class (nest
         // host).
@@ -25,7 +25,7 @@ public final class CheckoutPaths {
     }
 
     /** The file that implements an operation. */
-    public static String implementationOf(Class<?> operation) {
+    public static String implementationFile(Class<?> operation) {
         // The kernel saves and restores its state itself, so this operation has no file of its own.
         if (operation == Bulk.Snapshot.class) {
             return sourceOf(Kernel.class);
@@ -37,7 +37,7 @@ public final class CheckoutPaths {
     }
 
     /** The file of the specification that defines an operation. */
-    public static String ruleOf(Class<?> operation) {
+    public static String specificationFile(Class<?> operation) {
         return "spec/src/main/java/" + operation.getNestHost().getName().replace('.', '/') + ".java";
     }
 

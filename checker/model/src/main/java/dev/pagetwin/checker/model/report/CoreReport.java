@@ -16,7 +16,7 @@ public record CoreReport(String summary, List<CoreSearch> searches) {
 
     /** The search that has not passed, or null. */
     @Nullable
-    CoreSearch unpassed() {
+    CoreSearch firstNotPassed() {
         return searches.stream()
                 .filter(search -> !search.exhausted())
                 .findFirst()

@@ -75,7 +75,7 @@ final class DesignEvidence {
         Map<Integer, TracedStep> callsByStep = new TreeMap<>(recording.calls());
         callsByStep.forEach((step, calls) -> calls.hooks().forEach(call -> hooks.add(new HookCall(step, call))));
         int step = failure.step();
-        for (RecordedRun.LaterStep later : recording.progressCheck()) {
+        for (RecordedRun.LaterStep later : recording.progressCheckSteps()) {
             step++;
             for (TracedCall call : later.calls().hooks()) {
                 hooks.add(new HookCall(step, call));

@@ -16,7 +16,7 @@ import java.util.function.Function;
  */
 public record ExploreCoverage(List<ExplorationResult> rows) {
     /** The enabled operations that ran in no preset. */
-    public List<String> neverRan() {
+    public List<String> operationsNeverRun() {
         return namesNeverCounted(ExplorationResult::taken);
     }
 
@@ -25,7 +25,7 @@ public record ExploreCoverage(List<ExplorationResult> rows) {
      * held, and the races that never occurred.
      */
     public List<String> neverReached() {
-        List<String> never = new ArrayList<>(neverRan());
+        List<String> never = new ArrayList<>(operationsNeverRun());
         never.addAll(commonToAllPresets(ExplorationResult::preconditionsNeverMet));
         never.addAll(commonToAllPresets(ExplorationResult::racesNeverReached));
         return never;
@@ -39,7 +39,7 @@ public record ExploreCoverage(List<ExplorationResult> rows) {
     }
 
     /** The number of possible reasons for rejecting an operation. */
-    int rejections() {
+    int rejectionReasonCount() {
         return sumOverPresets(ExplorationResult::rejections).size();
     }
 

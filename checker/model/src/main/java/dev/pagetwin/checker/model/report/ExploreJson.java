@@ -40,20 +40,20 @@ record ExploreJson(
     static ExploreJson of(ExploreReport report) {
         Map<String, Long> reached = new TreeMap<>(report.coverage().coverageCounts());
         reached.values().removeIf(n -> n == 0);
-        Counterexample cex = report.found();
+        Counterexample cex = report.counterexample();
         return new ExploreJson(
                 "explore",
                 report.verdict().name().toLowerCase(Locale.ROOT),
-                report.sentence(),
+                report.verdictSentence(),
                 report.subject(),
                 report.allNotes(),
                 report.rows().stream().map(PresetJson::of).toList(),
-                report.left(),
+                report.presetsNotSearched(),
                 report.coverage().neverReached(),
                 report.coverage().rejectionsNeverGiven(),
                 reached,
                 cex == null ? null : CexJson.of(cex),
-                report.file(),
+                report.cexFileName(),
                 Timing.of(report.rows()));
     }
 

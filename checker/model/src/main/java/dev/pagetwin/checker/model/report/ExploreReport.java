@@ -36,24 +36,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * invariant or a monitor, and a <em>monitor</em> is a rule for the hardware events of a step.
  *
  * @param subject what was explored, in words
- * @param strict whether an enabled operation that never runs counts as a gap
+ * @param requiresEveryOperation whether an enabled operation that never runs counts as a gap
  * @param rows the search of each preset, in order; only the last one can have failed
- * @param found a shortest counterexample, or null
- * @param file the file of that counterexample, or null
- * @param left the presets that were not explored because of an interrupt
+ * @param counterexample a shortest counterexample, or null
+ * @param cexFileName the file of that counterexample, or null
+ * @param presetsNotSearched the presets that were not explored because of an interrupt
  * @param untested further gaps, which concern no single preset
  */
 public record ExploreReport(
         String subject,
         List<String> notes,
-        boolean strict,
+        boolean requiresEveryOperation,
         List<ExplorationResult> rows,
-        @Nullable Counterexample found,
-        @Nullable String file,
-        List<String> left,
+        @Nullable Counterexample counterexample,
+        @Nullable String cexFileName,
+        List<String> presetsNotSearched,
         List<String> untested) {
     /** The name of the test result that lists the design's {@code @Sometimes} conditions which no state meets. */
-    public static final String SOMETIMES = "sometimes";
+    public static final String SOMETIMES_RESULT_NAME = "sometimes";
 
     /** The last line gives at most this many reasons for an inconclusive verdict. {@link #tests()} has them all. */
     private static final int MAX_REASONS = 3;
@@ -79,11 +79,11 @@ public record ExploreReport(
     }
 
     /** The last line of the report: the verdict and its reason. */
-    public String sentence() {
+    public String verdictSentence() {
         return verdictLine().text();
     }
 
-    /** The two parts of the {@link #sentence}. */
+    /** The two parts of the {@link #verdictSentence}. */
     public VerdictLine verdictLine() {
         return new VerdictLine(verdict(), conclusion());
     }
@@ -102,11 +102,11 @@ public record ExploreReport(
     private String describeFailure() {
         ExplorationResult last = rows.get(rows.size() - 1);
         // A failure of the specification itself has no counterexample, so take the steps from the row.
-        List<?> ops = found == null ? last.failing() : found.steps();
+        List<?> ops = counterexample == null ? last.failing() : counterexample.steps();
         String steps = Phrases.count(ops == null ? 0 : ops.size(), "step");
         String where = last.question().preset().name() + " in " + steps;
-        String breaks = found == null ? "" : ", " + found.divergence().brief();
-        return where + breaks + (file == null ? "" : "; see " + file);
+        String breaks = counterexample == null ? "" : ", " + counterexample.divergence().brief();
+        return where + breaks + (cexFileName == null ? "" : "; see " + cexFileName);
     }
 
     /** The first few reasons for an inconclusive verdict, in one line. */
@@ -131,27 +131,27 @@ public record ExploreReport(
      */
     public List<TestResult> tests() {
         return tests(
-                rows.stream().filter(row -> !isFailure(row) || found == null).toList());
+                rows.stream().filter(row -> !isFailure(row) || counterexample == null).toList());
     }
 
     /** One result for each of the given presets, and one for each gap that concerns no single preset. */
     private List<TestResult> tests(List<ExplorationResult> chosenRows) {
         List<TestResult> tests = new ArrayList<>();
         untested.forEach(reason -> tests.add(ModelVerdicts.judge(new Gaps("coverage", reason))));
-        chosenRows.forEach(row -> tests.add(test(row)));
+        chosenRows.forEach(row -> tests.add(resultOfPreset(row)));
         if (!unreachableConditions().isEmpty()) {
             // An unmet condition is a gap and not a failure, because it may need a feature that these presets lack.
-            tests.add(ModelVerdicts.judge(new Gaps(SOMETIMES, describeUnreachableConditions())));
+            tests.add(ModelVerdicts.judge(new Gaps(SOMETIMES_RESULT_NAME, describeUnreachableConditions())));
         }
-        if (!left.isEmpty()) {
+        if (!presetsNotSearched.isEmpty()) {
             tests.add(ModelVerdicts.judge(
-                    new Gaps("search", "interrupted before " + Phrases.count(left.size(), "preset"))));
+                    new Gaps("search", "interrupted before " + Phrases.count(presetsNotSearched.size(), "preset"))));
         }
         return tests;
     }
 
     /** The verdict on one preset. */
-    TestResult test(ExplorationResult row) {
+    TestResult resultOfPreset(ExplorationResult row) {
         String name = row.question().preset().name();
         return ModelVerdicts.judge(
                 isFailure(row)
@@ -191,7 +191,7 @@ public record ExploreReport(
 
     /** For a strict search that has visited all states and passed, the enabled operations that never ran. */
     private List<String> enabledButNeverRun(ExplorationResult row) {
-        return strict && row.isExhausted() && !isFailure(row) ? row.operationsNeverTaken() : List.of();
+        return requiresEveryOperation && row.isExhausted() && !isFailure(row) ? row.operationsNeverTaken() : List.of();
     }
 
     /** Says why a search has not visited every state. */
@@ -205,7 +205,7 @@ public record ExploreReport(
 
     /** The design's own conditions that hold in no state. Only a complete search can show that. */
     private List<String> unreachableConditions() {
-        boolean complete = left.isEmpty() && rows.stream().allMatch(ExplorationResult::isExhausted);
+        boolean complete = presetsNotSearched.isEmpty() && rows.stream().allMatch(ExplorationResult::isExhausted);
         return complete ? coverage().commonToAllPresets(ExplorationResult::conditionsNeverMet) : List.of();
     }
 
@@ -216,14 +216,14 @@ public record ExploreReport(
 
     // ---- parts of the printed report
 
-    /** The {@link #notes}, and a further note for each monitor in {@link #forReview}. */
+    /** The {@link #notes}, and a further note for each monitor in {@link #monitorsForReview}. */
     public List<String> allNotes() {
-        return Stream.concat(notes.stream(), forReview().stream().map(HardwareRules::reviewNote))
+        return Stream.concat(notes.stream(), monitorsForReview().stream().map(HardwareRules::reviewNote))
                 .toList();
     }
 
     /** The names of the broken monitors that do not fail a run, but ask a person to review the design. */
-    public List<String> forReview() {
+    public List<String> monitorsForReview() {
         return rows.stream().flatMap(row -> row.forReview().stream()).distinct().toList();
     }
 
@@ -243,7 +243,7 @@ public record ExploreReport(
     }
 
     /** The lines of the detailed text report, for --verbose. */
-    public List<String> lines() {
+    public List<String> verboseLines() {
         return new ExploreText(this).lines();
     }
 
@@ -258,9 +258,9 @@ public record ExploreReport(
     }
 
     /** Why the search of a preset ended, as tables show it. */
-    public String outcome(ExplorationResult row) {
+    public String describeOutcome(ExplorationResult row) {
         if (isFailure(row)) {
-            return test(row).verdict().name();
+            return resultOfPreset(row).verdict().name();
         }
         return row.isExhausted() ? "exhausted" : "limit";
     }

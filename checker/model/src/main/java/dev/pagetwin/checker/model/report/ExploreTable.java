@@ -65,8 +65,8 @@ public final class ExploreTable {
         ExploreReport report = new ExploreReport("", List.of(), strict, List.of(row), null, null, List.of(), List.of());
         List<String> gaps = report.gaps(row);
         return row.failing() != null || gaps.isEmpty()
-                ? report.outcome(row)
-                : report.test(row).verdict() + ": " + String.join("; ", gaps);
+                ? report.describeOutcome(row)
+                : report.resultOfPreset(row).verdict() + ": " + String.join("; ", gaps);
     }
 
     private static String notExplored(String name, String result) {

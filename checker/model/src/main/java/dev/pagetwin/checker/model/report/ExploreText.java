@@ -37,7 +37,7 @@ final class ExploreText {
             lines.add("");
             lines.addAll(Wrap.words("never reached  ", joinOrNone(report.coverage().neverReached())));
             // A rejection is a reason for which an operation can be refused. It is "given" if the search has seen it.
-            int total = report.coverage().rejections();
+            int total = report.coverage().rejectionReasonCount();
             int given = total - report.coverage().rejectionsNeverGiven().size();
             lines.addAll(Wrap.words("rejections given  ", given + " of " + total));
             lines.addAll(Wrap.words("rejections never given  ", joinOrNone(report.coverage().rejectionsNeverGiven())));
@@ -97,7 +97,7 @@ final class ExploreText {
             SearchResult outcome = row.outcome();
             table.row(
                     row.question().preset().name(),
-                    report.outcome(row),
+                    report.describeOutcome(row),
                     outcome.distinct(),
                     outcome.transitions(),
                     row.depth(),

@@ -16,8 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The lines of a failure's report that tell the reader what to do next. Above the steps goes the {@link #evidence}: the
- * places in the source to look at. Below them go the {@link #lines} that say how to replay the failure and how to keep
+ * The lines of a failure's report that tell the reader what to do next. Above the steps goes the {@link #placesToLookAt}: the
+ * places in the source to look at. Below them go the {@link #nextStepLines} that say how to replay the failure and how to keep
  * it as a test.
  *
  * <p>A counterexample ({@code cex}) is a stored failing run, and a <em>design</em> is the implementation that has
@@ -36,34 +36,34 @@ public final class FailureAdvice {
      * The lines to print below the steps of a counterexample that is saved in {@code file}. The replay command has
      * absolute paths, so that it works in any directory.
      */
-    public static List<String> lines(Counterexample cex, Design design, Path file) {
+    public static List<String> nextStepLines(Counterexample cex, Design design, Path file) {
         List<String> lines = new ArrayList<>(relatedFiles(cex, design));
         boolean isLoadedByUser = !ReplayCommands.loadArguments(design).isEmpty();
         if (isLoadedByUser) {
-            lines.add(replay(cex, design, file));
+            lines.add(replayLine(cex, design, file));
             // LockstepContract is the test base class that replays the files of that directory.
             lines.add("to keep it as a test: copy it to src/test/counterexamples, and extend LockstepContract");
         } else if (isSeededBug(cex) || hasKnownBug(design)) {
             // The failure is expected, so it is not worth keeping as a test.
-            lines.add(replay(cex, design, file));
+            lines.add(replayLine(cex, design, file));
         } else if (isBuiltIn(design)) {
-            lines.add(replay(cex, design, file));
+            lines.add(replayLine(cex, design, file));
             lines.add("to keep it as a test: copy it to counterexamples/fixed");
         }
         return lines;
     }
 
     /** The line with the command that replays a file. */
-    public static String replay(Counterexample cex, Design design, Path file) {
+    public static String replayLine(Counterexample cex, Design design, Path file) {
         String absolutePath = file.toAbsolutePath().normalize().toString();
-        return "to replay: " + ReplayCommands.replayCommand(cex, design, absolutePath);
+        return "to replay: " + ReplayCommands.forCexFile(cex, design, absolutePath);
     }
 
     /**
      * The lines to print above the steps, which name the places in the source that have to do with the failure. There
      * are none for a seeded bug, whose place is known, or for a design in C, which reports such places itself.
      */
-    public static List<String> evidence(Counterexample cex, RecordedRun recording, Design design) {
+    public static List<String> placesToLookAt(Counterexample cex, RecordedRun recording, Design design) {
         Divergence failure = cex.divergence();
         List<String> lines = new ArrayList<>();
         // The evidence for a user's design comes from the recorded calls of its hooks (the methods that the kernel
@@ -79,7 +79,7 @@ public final class FailureAdvice {
             lines.addAll(new DesignEvidence(failure, recording, design.probe()).lines());
         } else if (isBugInBuiltInDesign(cex, design)) {
             lines.addAll(thrownAt(failure));
-            lines.add("step " + cex.ops().size() + " starts in " + CheckoutPaths.implementationOf(lastOperation(cex)));
+            lines.add("step " + cex.ops().size() + " starts in " + CheckoutPaths.implementationFile(lastOperation(cex)));
         }
         return lines;
     }
@@ -105,8 +105,8 @@ public final class FailureAdvice {
             return List.of();
         }
         List<String> lines = new ArrayList<>();
-        lines.add("the rule of step " + cex.ops().size() + ": " + CheckoutPaths.ruleOf(lastOperation(cex)));
-        CheckoutPaths.archCode(design, cex.bounds()).forEach(file -> lines.add("arch code: " + file));
+        lines.add("the rule of step " + cex.ops().size() + ": " + CheckoutPaths.specificationFile(lastOperation(cex)));
+        CheckoutPaths.archSourceFiles(design, cex.bounds()).forEach(file -> lines.add("arch code: " + file));
         if (hasKnownBug(design)) {
             lines.add(design.name() + " models a published design with known bugs; see pagetwin list bugs");
         } else if (SuiteDesigns.contains(design)) {

@@ -65,7 +65,7 @@ public final class FailureSentence {
         Divergence failure = cex.divergence();
         if (failure.differences().isEmpty()) {
             // Only name the rule. Its full statement is general, and the report prints it below the steps.
-            return CexFacts.sentences(cex).keySet().stream()
+            return CexFacts.statementsOfBrokenProperties(cex).keySet().stream()
                     .findFirst()
                     .map(rule -> call + " breaks a rule: " + rule)
                     .orElse(call + " breaks the design's invariant or promise " + String.join(", ", failure.broken()));

@@ -48,10 +48,10 @@ public final class HookText {
     private static final String INDENT = "  ";
 
     /** The pages, slots and other objects that the failure is about. Calls on these objects are preferred. */
-    private final Focus focus;
+    private final ReportFocus focus;
 
     /** Whether the step is the one that has failed. */
-    private final boolean failing;
+    private final boolean isFailingStep;
 
     private final List<Row> rows = new ArrayList<>();
 
@@ -69,13 +69,13 @@ public final class HookText {
         }
     }
 
-    private HookText(Focus focus, boolean failing) {
+    private HookText(ReportFocus focus, boolean failing) {
         this.focus = focus;
-        this.failing = failing;
+        this.isFailingStep = failing;
     }
 
     /** The {@link #rows} as text, with each place at the right margin. */
-    static List<String> lines(String indent, TracedStep step, Focus focus, Divergence failure, boolean failing) {
+    static List<String> lines(String indent, TracedStep step, ReportFocus focus, Divergence failure, boolean failing) {
         List<String> lines = new ArrayList<>();
         for (Row row : rows(step, focus, failure, failing)) {
             String margin = row.nested() ? indent + INDENT : indent;
@@ -96,7 +96,7 @@ public final class HookText {
      * @param failure the failure of the run; null if it passes
      * @param failing whether this is the failing step, which also shows the service calls of inherited hooks
      */
-    public static List<Row> rows(TracedStep step, Focus focus, @Nullable Divergence failure, boolean failing) {
+    public static List<Row> rows(TracedStep step, ReportFocus focus, @Nullable Divergence failure, boolean failing) {
         HookText text = new HookText(focus, failing);
         // Hooks that only read PTEs are shown only in a failing step that has left a wrong state. An earlier step
         // cannot have read a wrong PTE, because the checker compares every PTE after each step.
@@ -173,7 +173,7 @@ public final class HookText {
     private void addHook(TracedCall hook, boolean withServices) {
         rows.add(new Row(/* nested= */ false, hook.text(), hook.place(), hook.byUser(), /* isGap= */ false));
         boolean runsUsersCode = hook.byUser() || hook.services().stream().anyMatch(TracedCall::byUser);
-        if (withServices && (failing || runsUsersCode)) {
+        if (withServices && (isFailingStep || runsUsersCode)) {
             addAbridged(/* nested= */ true, withoutRereads(hook.services(), HookText::readsPte), this::addService);
         }
         // The recording keeps only a limited number of service calls, and counts the rest.

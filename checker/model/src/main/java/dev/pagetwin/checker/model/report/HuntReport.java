@@ -26,25 +26,25 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param seed the random seed
  * @param rows one row per bug, in search order
- * @param left the bugs not searched because of an interrupt
+ * @param bugsNotSearched the bugs not searched because of an interrupt
  */
-public record HuntReport(long seed, List<Row> rows, List<String> left) {
+public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched) {
     /**
      * The result for one bug.
-     * @param caught the result of the search; its counterexample is null if the bug was not found
+     * @param search the result of the search; its counterexample is null if the bug was not found
      *
-     * @param file the status of its counterexample file; empty if none was requested
+     * @param fileStatus the status of its counterexample file; empty if none was requested
      * @param nanos the time spent searching and shrinking
      */
-    public record Row(SeededBugSearch.Detected caught, String file, long nanos) {}
+    public record Row(SeededBugSearch.SearchedBug search, String fileStatus, long nanos) {}
 
     /** Whether every bug was found. */
-    public boolean all() {
-        return left.isEmpty() && rows.stream().allMatch(row -> row.caught().counterexample() != null);
+    public boolean foundAllBugs() {
+        return bugsNotSearched.isEmpty() && rows.stream().allMatch(row -> row.search().counterexample() != null);
     }
 
     private boolean hasFiles() {
-        return rows.stream().anyMatch(row -> !row.file().isEmpty());
+        return rows.stream().anyMatch(row -> !row.fileStatus().isEmpty());
     }
 
     /** A table with a row for each bug. */
@@ -53,21 +53,21 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
         String file = hasFiles() ? "file" : "";
         Table table = new Table("bug", ">steps run", ">seconds", ">found", ">shrunk", ">shortest", "breaks", file);
         for (Row row : rows) {
-            SeededBug bug = row.caught().bug();
-            Counterexample cex = row.caught().counterexample();
+            SeededBug bug = row.search().bug();
+            Counterexample cex = row.search().counterexample();
             table.row(
                     bug.id(),
-                    row.caught().steps(),
+                    row.search().stepsSearched(),
                     String.format(Locale.ROOT, "%.1f", row.nanos() / 1e9),
                     cex == null ? "-" : (Object) lengthBeforeShrinking(cex),
                     cex == null ? "-" : (Object) cex.steps().size(),
                     bug.shortest(),
                     cex == null ? "not found" : bug.property(),
-                    row.file());
+                    row.fileStatus());
         }
         List<String> lines = new ArrayList<>(table.lines(Colours.PLAIN));
         boolean leaksInformation = rows.stream()
-                .map(row -> row.caught().counterexample())
+                .map(row -> row.search().counterexample())
                 .anyMatch(cex -> cex != null && cex.divergence().leaksInformation());
         if (leaksInformation) {
             lines.add("");
@@ -78,18 +78,18 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
 
     /** The summary line. */
     public VerdictLine verdictLine() {
-        Hunted evidence = new Hunted("all bugs", all(), conclusion());
+        Hunted evidence = new Hunted("all bugs", foundAllBugs(), conclusion());
         return new VerdictLine(RunResult.verdictOf(List.of(ModelVerdicts.judge(evidence))), conclusion());
     }
 
     /** The reason for the verdict. */
     public String conclusion() {
         long found = rows.stream()
-                .filter(row -> row.caught().counterexample() != null)
+                .filter(row -> row.search().counterexample() != null)
                 .count();
 
-        String bugCount = Phrases.count(rows.size() + left.size(), "bug");
-        String interruption = left.isEmpty() ? "" : ", interrupted before " + Phrases.count(left.size(), "bug");
+        String bugCount = Phrases.count(rows.size() + bugsNotSearched.size(), "bug");
+        String interruption = bugsNotSearched.isEmpty() ? "" : ", interrupted before " + Phrases.count(bugsNotSearched.size(), "bug");
         return found + " of " + bugCount + " found" + interruption;
     }
 
@@ -102,12 +102,12 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
     /** The report as JSON. */
     public Record json() {
         Map<String, Double> seconds = new LinkedHashMap<>();
-        rows.forEach(row -> seconds.put(row.caught().bug().id(), Json.seconds(row.nanos())));
+        rows.forEach(row -> seconds.put(row.search().bug().id(), Json.seconds(row.nanos())));
         return new Document(
                 "hunt",
-                all() ? "pass" : "inconclusive",
+                foundAllBugs() ? "pass" : "inconclusive",
                 seed,
-                left,
+                bugsNotSearched,
                 rows.stream().map(BugJson::of).toList(),
                 new Timing(Json.seconds(rows.stream().mapToLong(Row::nanos).sum()), seconds));
     }
@@ -139,16 +139,16 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
             @Json.OmitNull @Nullable Integer after,
             @Nullable CexJson counterexample) {
         static BugJson of(Row row) {
-            SeededBug bug = row.caught().bug();
-            Counterexample cex = row.caught().counterexample();
+            SeededBug bug = row.search().bug();
+            Counterexample cex = row.search().counterexample();
             return new BugJson(
                     bug.id(),
                     bug.property(),
                     bug.preset(),
                     cex != null,
-                    row.caught().steps(),
+                    row.search().stepsSearched(),
                     bug.shortest(),
-                    row.file(),
+                    row.fileStatus(),
                     cex == null ? null : HuntReport.lengthBeforeShrinking(cex),
                     cex == null ? null : cex.steps().size(),
                     cex == null ? null : CexJson.of(cex));

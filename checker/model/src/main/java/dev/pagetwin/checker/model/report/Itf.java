@@ -66,10 +66,10 @@ public final class Itf {
         return new Trace(
                 new TraceMeta("ITF", FORMAT, source, status, title),
                 List.of("action", "spec", "impl"),
-                recording.frames().stream().map(frame -> state(frame, steps)).toList());
+                recording.snapshots().stream().map(frame -> state(frame, steps)).toList());
     }
 
-    private static TraceState state(RecordedRun.Frame frame, List<Counterexample.Step> steps) {
+    private static TraceState state(RecordedRun.StepSnapshot frame, List<Counterexample.Step> steps) {
         String action = "boot";
         StepMeta meta = null;
         // A frame is the recorded state after one step. Step 0 stands for boot.

@@ -39,7 +39,7 @@ public final class Locations {
     }
 
     /** A file that cannot be read or no longer reproduces. */
-    public static TestResult.Location stale(String file) {
+    public static TestResult.Location ofStaleFile(String file) {
         return new TestResult.Location(file, 1, Sarif.STALE, List.of());
     }
 

@@ -75,7 +75,7 @@ record MonitorBreachSearch(Monitor monitor, RecordedRun recording, int failingSt
     private boolean isBroken(int ownEvents) {
         List<HardwareEvent> events = new ArrayList<>();
         int own = 0;
-        for (HardwareEvent event : recording.after(failingStep).events()) {
+        for (HardwareEvent event : recording.snapshotAfter(failingStep).events()) {
             if (!isOwnEvent(event)) {
                 events.add(event);
             } else if (own < ownEvents) {
@@ -84,7 +84,7 @@ record MonitorBreachSearch(Monitor monitor, RecordedRun recording, int failingSt
             }
         }
         Checks checks = new Checks();
-        Machine beforeStep = recording.after(failingStep - 1).spec().machine();
+        Machine beforeStep = recording.snapshotAfter(failingStep - 1).spec().machine();
         monitor.judge(beforeStep, events, checks);
         return !checks.broken().isEmpty();
     }

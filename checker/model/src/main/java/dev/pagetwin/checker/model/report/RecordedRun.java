@@ -25,22 +25,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * A replay of some steps, with all that a report may show of it: the states of specification and implementation, and
  * the calls of a user's design. A search records none of this, so a failure is run once more for its report. A
- * {@link Frame} is a snapshot after one step, as in a film, and not a page frame.
+ * {@link StepSnapshot} is a snapshot after one step, as in a film, and not a page frame.
  *
- * @param frames the states at boot and after each step; for a large run, only after the last steps
+ * @param snapshots the states at boot and after each step; for a large run, only after the last steps
  * @param divergence the failure, or null if the replay passed
  * @param focus the steps and objects that the report shows
  * @param calls the design's hook calls, by step number. For the steps before the first frame, calls are recorded only
  *     if the step is in {@code focus}
- * @param progressCheck the further steps that show that a user's design gets stuck or leaks after the last step;
+ * @param progressCheckSteps the further steps that show that a user's design gets stuck or leaks after the last step;
  *     otherwise empty
  */
 public record RecordedRun(
-        List<Frame> frames,
+        List<StepSnapshot> snapshots,
         @Nullable Divergence divergence,
-        Focus focus,
+        ReportFocus focus,
         Map<Integer, TracedStep> calls,
-        List<LaterStep> progressCheck) {
+        List<LaterStep> progressCheckSteps) {
     /** A step after the end of the counterexample. */
     public record LaterStep(Op op, TracedStep calls) {}
 
@@ -53,7 +53,7 @@ public record RecordedRun(
      * @param implOnly implementation-only state; empty if unreadable
      * @param events the hardware events of the step
      */
-    public record Frame(int step, Side spec, @Nullable Side impl, ImplOnlyState implOnly, List<HardwareEvent> events) {}
+    public record StepSnapshot(int step, Side spec, @Nullable Side impl, ImplOnlyState implOnly, List<HardwareEvent> events) {}
 
     /** A state and its reference counts. */
     public record Side(Machine machine, Accounting accounting) {}
@@ -62,14 +62,14 @@ public record RecordedRun(
      * Implementation-only state.
      *
      * @param savedTags each swap slot's saved tags as text; empty if it has none
-     * @param words the raw non-empty PTEs, keyed by mm and virtual page
+     * @param rawPtes the raw non-empty PTEs, keyed by mm and virtual page
      */
-    public record ImplOnlyState(List<String> savedTags, Map<String, Long> words) {}
+    public record ImplOnlyState(List<String> savedTags, Map<String, Long> rawPtes) {}
 
     /** Replays the counterexample on the design, and records as much as a report shows. */
     public static RecordedRun of(Counterexample cex, Design design) {
         List<Op> ops = cex.ops();
-        Focus focus = Focus.of(cex.bounds(), design, ops, cex.divergence());
+        ReportFocus focus = ReportFocus.ofFailure(cex.bounds(), design, ops, cex.divergence());
         return replay(
                 new TracedTwin(cex.bounds(), design, cex.compare()),
                 ops,
@@ -79,37 +79,37 @@ public record RecordedRun(
 
     /** Runs the operations on the design, up to the first divergence, and records every state. */
     public static RecordedRun of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        return replay(new TracedTwin(bounds, design, compare), ops, Focus.whole(ops.size()), /* firstFrame= */ 0);
+        return replay(new TracedTwin(bounds, design, compare), ops, ReportFocus.ofAllSteps(ops.size()), /* firstFrame= */ 0);
     }
 
     /** The first step whose state is recorded; 0 is boot. */
     public int firstStep() {
-        return frames.get(0).step();
+        return snapshots.get(0).step();
     }
 
     /** The number of steps that were taken. */
     public int lastStep() {
-        return firstStep() + frames.size() - 1;
+        return firstStep() + snapshots.size() - 1;
     }
 
     /** The states after a step from {@link #firstStep} to {@link #lastStep}. */
-    public Frame after(int step) {
-        return frames.get(step - firstStep());
+    public StepSnapshot snapshotAfter(int step) {
+        return snapshots.get(step - firstStep());
     }
 
     /** A copy with another failure. */
     public RecordedRun withDivergence(Divergence other) {
-        return new RecordedRun(frames, other, focus, calls, progressCheck);
+        return new RecordedRun(snapshots, other, focus, calls, progressCheckSteps);
     }
 
     /** Runs the steps up to the first failure, and keeps the states from step {@code firstFrame} on. */
-    private static RecordedRun replay(TracedTwin traced, List<Op> ops, Focus focus, int firstFrame) {
-        List<Frame> frames = new ArrayList<>();
+    private static RecordedRun replay(TracedTwin traced, List<Op> ops, ReportFocus focus, int firstFrame) {
+        List<StepSnapshot> frames = new ArrayList<>();
         Map<Integer, TracedStep> calls = new HashMap<>();
         int step = 0;
         while (step < ops.size() && traced.divergence() == null) {
             if (step >= firstFrame) {
-                frames.add(captureFrame(traced, step));
+                frames.add(captureSnapshot(traced, step));
             }
             Op op = ops.get(step);
             step++;
@@ -124,12 +124,12 @@ public record RecordedRun(
                 calls.put(step, stepCalls);
             }
         }
-        frames.add(captureFrame(traced, step));
+        frames.add(captureSnapshot(traced, step));
         return new RecordedRun(List.copyOf(frames), traced.divergence(), focus, calls, traced.repeatProgressCheck());
     }
 
     /** Copies the current states. A failed implementation may throw when it is read; that part then stays empty. */
-    private static Frame captureFrame(TracedTwin traced, int step) {
+    private static StepSnapshot captureSnapshot(TracedTwin traced, int step) {
         Twin twin = traced.twin();
         Machine spec = twin.machine();
         Side specSide = new Side(spec, Accounting.of(spec));
@@ -143,7 +143,7 @@ public record RecordedRun(
                 new ImplOnlyState(savedTags == null ? List.of() : savedTags, words == null ? Map.of() : words);
         // If both sides are equal, keep the specification's object for both. Successive states of the specification
         // share their unchanged parts, and so need far less memory.
-        return new Frame(
+        return new StepSnapshot(
                 step,
                 specSide,
                 Objects.equals(specSide, impl) ? specSide : impl,

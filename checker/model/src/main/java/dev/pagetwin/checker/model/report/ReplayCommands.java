@@ -29,7 +29,7 @@ public final class ReplayCommands {
      *
      * @param design the design that has failed, or null if it is not loaded
      */
-    public static String replayCommand(Counterexample cex, @Nullable Design design, String file) {
+    public static String forCexFile(Counterexample cex, @Nullable Design design, String file) {
         String subcommand = design == null ? "replay" : design.replayCommand();
         String command = launcher() + " " + subcommand + " " + shellQuoted(file);
         List<String> arguments = design == null ? List.of() : loadArguments(design);
@@ -42,11 +42,11 @@ public final class ReplayCommands {
     }
 
     /**
-     * Like {@link #replayCommand}, for a {@code .steps} file. A {@code .steps} file names no design, so the command has
+     * Like {@link #forCexFile}, for a {@code .steps} file. A {@code .steps} file names no design, so the command has
      * to name it. If the steps came from standard input ({@code -}), the command has a placeholder for the file.
      */
-    public static String replayCommandOfSteps(Counterexample cex, Design design, String file) {
-        String command = replayCommand(cex, design, file.equals("-") ? "FILE.steps" : file);
+    public static String forStepsFile(Counterexample cex, Design design, String file) {
+        String command = forCexFile(cex, design, file.equals("-") ? "FILE.steps" : file);
         // A user's design is already in the command, and the reference is the default.
         if (!FailureAdvice.isBuiltIn(design) || design == Designs.reference()) {
             return command;

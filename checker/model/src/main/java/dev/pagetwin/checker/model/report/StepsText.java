@@ -65,11 +65,11 @@ public final class StepsText {
     }
 
     /**
-     * Formats three parts: the steps that the recording's {@link Focus} selects as relevant, any further steps that the
+     * Formats three parts: the steps that the recording's {@link ReportFocus} selects as relevant, any further steps that the
      * program needs to see the failure, and a legend.
      */
     public static List<String> lines(Counterexample cex, RecordedRun recording) {
-        Focus focus = recording.focus();
+        ReportFocus focus = recording.focus();
         int failing = cex.steps().size();
         List<Integer> shown = new ArrayList<>(focus.steps());
         IntStream.rangeClosed(failing + 1, cex.allSteps().size()).forEach(shown::add);
@@ -83,13 +83,13 @@ public final class StepsText {
             text.lines.addAll(HookText.lines(indent, calls, focus, cex.divergence(), /* failing= */ number == failing));
             previous = number;
         }
-        for (RecordedRun.LaterStep later : recording.progressCheck()) {
+        for (RecordedRun.LaterStep later : recording.progressCheckSteps()) {
             text.lines.addAll(Wrap.words("  then ", OpText.brief(later.op())));
             text.lines.addAll(HookText.lines(indent, later.calls(), focus, cex.divergence(), /* failing= */ false));
         }
         text.addLegend(shown);
         if (focus.steps().size() < failing) {
-            String others = focus.ids().isEmpty() ? "" : ", and the last about " + String.join(", ", focus.ids());
+            String others = focus.suspectSymbols().isEmpty() ? "" : ", and the last about " + String.join(", ", focus.suspectSymbols());
             text.lines.addAll(Wrap.words(
                     "  ",
                     "Shown are " + focus.steps().size() + " of " + Phrases.count(failing, "step")

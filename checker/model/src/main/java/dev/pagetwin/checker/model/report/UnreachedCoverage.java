@@ -66,7 +66,7 @@ public record UnreachedCoverage(List<PresetRow> presets, Coverage coverage, bool
     /** The properties whose precondition was never met, in catalogue order. */
     List<String> propertiesNeverMet() {
         Map<String, Long> timesMet = coverage.preconditions();
-        return CheckReport.properties()
+        return CheckReport.propertyNames()
                 .filter(name -> timesMet.getOrDefault(name, 0L) == 0)
                 .toList();
     }

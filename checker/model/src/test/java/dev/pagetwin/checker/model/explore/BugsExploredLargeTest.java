@@ -17,7 +17,7 @@ class BugsExploredLargeTest {
     @ParameterizedTest
     @MethodSource("dev.pagetwin.checker.model.explore.BugsExploredTest#tiny")
     void aPlainRunIsAsShortAndShowsTheBug(SeededBug bug) throws IOException {
-        Counterexample plain = ExhaustiveTraceSimplifier.shortest(
+        Counterexample plain = ExhaustiveTraceSimplifier.toCounterexample(
                 bug.design(), Compare.STATE, bug, BugsExploredTest.preset(bug), BugsExploredTest.found(bug));
         assertThat(plain.steps()).hasSize(bug.shortest());
         assertThat(plain.minimal().text()).isEqualTo(bug.shortest() + " steps, shortest possible");

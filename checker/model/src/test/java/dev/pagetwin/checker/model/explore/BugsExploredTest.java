@@ -6,7 +6,7 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
-import dev.pagetwin.checker.model.explain.Proof;
+import dev.pagetwin.checker.model.explain.ShortestRunProof;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
@@ -77,13 +77,13 @@ class BugsExploredTest {
                                 .onlyMatching(bug::shownBy),
                         Options.defaults())
                 .failing());
-        Counterexample shortest = ExhaustiveTraceSimplifier.shortest(bug.design(), Compare.STATE, bug, preset(bug), failing);
+        Counterexample shortest = ExhaustiveTraceSimplifier.toCounterexample(bug.design(), Compare.STATE, bug, preset(bug), failing);
         assertThat(shortest.minimal().text()).isEqualTo(bug.shortest() + " steps, shortest possible");
         assertThat(bug.shownBy(shortest.divergence())).isTrue();
-        Proof proof = new Proof(shortest, bug.design());
-        ExplorationResult answer = Exploration.of(proof.question(true), Options.defaults());
+        ShortestRunProof proof = new ShortestRunProof(shortest, bug.design());
+        ExplorationResult answer = Exploration.of(proof.searchForShorterRun(true), Options.defaults());
         assertThat(answer.failing()).isNull();
-        assertThat(proof.proven(answer)).isEqualTo(shortest);
+        assertThat(proof.shortestCounterexample(answer)).isEqualTo(shortest);
         Set<Op> alphabet = new HashSet<>();
         preset(bug).alphabet().forEach(alphabet::addAll);
         assertThat(alphabet).containsAll(shortest.ops());
@@ -99,7 +99,7 @@ class BugsExploredTest {
         List<Op> failing = Exploration.of(Question.all(preset, bug.design(), /* symmetry= */ false), Options.defaults())
                 .failing();
 
-        assertThat(ExhaustiveTraceSimplifier.shortest(bug.design(), Compare.STATE, null, preset, failing)
+        assertThat(ExhaustiveTraceSimplifier.toCounterexample(bug.design(), Compare.STATE, null, preset, failing)
                         .ops())
                 .isSubsetOf(preset.alphabet().stream().flatMap(List::stream).toList());
     }

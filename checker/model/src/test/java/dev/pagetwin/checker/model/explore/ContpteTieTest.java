@@ -35,7 +35,7 @@ class ContpteTieTest {
 
     private static CoreSearch search(SeededBug bug, Preset preset) {
         TieModel model = new ContpteTieModel(preset, bug.design());
-        return CoreCheck.evidence(model, new Search(model, Options.defaults()).run());
+        return CoreCheck.describeSearch(model, new Search(model, Options.defaults()).run());
     }
 
     @Test

@@ -71,7 +71,7 @@ class LivenessTest {
         ExplorationResult result =
                 explore(Question.all(preset, design, /* symmetry= */ false).comparing(Compare.REFINEMENT));
         assertThat(result.compare()).isEqualTo(Compare.PROGRESS);
-        String text = Counterexamples.print(ExhaustiveTraceSimplifier.shortest(design, result.compare(), null, preset, result.failing()));
+        String text = Counterexamples.print(ExhaustiveTraceSimplifier.toCounterexample(design, result.compare(), null, preset, result.failing()));
         CexFile file = new CexFile("found", text, Counterexamples.parse("found", text));
         assertThat(new Replay(Run::of).findings(file, design, Designs.reference()))
                 .isEmpty();
@@ -164,7 +164,7 @@ class LivenessTest {
         assertThat(result.progressUndecided()).isPositive();
         ExploreReport report = new ExploreReport(
                 "", List.of(), /* strict= */ false, List.of(result), null, null, List.of(), List.of());
-        assertThat(report.sentence()).startsWith("INCONCLUSIVE").contains("the progress check gave up");
+        assertThat(report.verdictSentence()).startsWith("INCONCLUSIVE").contains("the progress check gave up");
     }
 
     static Stream<SeededBug> seeded() {

@@ -36,7 +36,7 @@ final class TieSearches {
         for (Preset preset : presets) {
             TieModel model = tie.apply(preset);
             SearchResult result = new Search(model, Options.defaults()).run();
-            CoreSearch search = CoreCheck.evidence(model, result);
+            CoreSearch search = CoreCheck.describeSearch(model, result);
             assertThat(search.exhausted())
                     .as("%s%n%s", search.message(), String.join("\n", search.trace()))
                     .isTrue();

@@ -20,10 +20,10 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class CheckReportTest {
-    private static final Replayed HELD =
-            new Replayed(1, 1, List.of(), Map.of("a-bug", true), /* onTarget= */ false, Map.of());
+    private static final ReplaySummary HELD =
+            new ReplaySummary(1, 1, List.of(), Map.of("a-bug", true), /* onTarget= */ false, Map.of());
 
-    private static CheckReport report(Coverage coverage, Replayed replayed) {
+    private static CheckReport report(Coverage coverage, ReplaySummary replayed) {
         List<PresetRow> rows = List.of(new PresetRow("tiny-swap", 1, 37, 1_000_000));
         return new CheckReport(
                 "mte",
@@ -53,7 +53,7 @@ class CheckReportTest {
             Result result = left ? new Result.Rejected(Rejection.NO_SUCH_MM) : Result.OK;
             coverage.stepped(Machine.boot(preset.bounds()), op, result);
         }
-        CheckReport.properties().forEach(name -> coverage.judged(name, 1));
+        CheckReport.propertyNames().forEach(name -> coverage.judged(name, 1));
         return coverage;
     }
 
@@ -61,7 +61,7 @@ class CheckReportTest {
     void passesWithFullCoverage() {
         CheckReport report = report(everything(), HELD);
         assertThat(report.verdict()).isEqualTo(Verdict.PASS);
-        assertThat(report.sentence())
+        assertThat(report.verdictSentence())
                 .isEqualTo("PASS: " + Ops.KINDS.size() + " random steps agree (a sample: another seed may find more)");
     }
 
@@ -69,7 +69,7 @@ class CheckReportTest {
     void isIncompleteIfSomethingWasOnlyRejected() {
         CheckReport report = report(everything("load", "ldg"), HELD);
         assertThat(report.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
-        assertThat(report.sentence()).isEqualTo("INCONCLUSIVE: not covered within the budget: load, ldg");
+        assertThat(report.verdictSentence()).isEqualTo("INCONCLUSIVE: not covered within the budget: load, ldg");
     }
 
     @Test
@@ -80,17 +80,17 @@ class CheckReportTest {
 
     @Test
     void isIncompleteIfABugHasNoCounterexample() {
-        Replayed replayed = new Replayed(0, 0, List.of(), Map.of("a-bug", false), /* onTarget= */ false, Map.of());
-        assertThat(report(everything(), replayed).sentence())
+        ReplaySummary replayed = new ReplaySummary(0, 0, List.of(), Map.of("a-bug", false), /* onTarget= */ false, Map.of());
+        assertThat(report(everything(), replayed).verdictSentence())
                 .isEqualTo("INCONCLUSIVE: bugs without a counterexample: a-bug");
     }
 
     @Test
     void failsIfACounterexampleDoesNotReproduce() {
-        Replayed replayed =
-                new Replayed(2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), /* onTarget= */ false, Map.of());
+        ReplaySummary replayed =
+                new ReplaySummary(2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), /* onTarget= */ false, Map.of());
         CheckReport report = report(everything(), replayed);
-        assertThat(report.sentence()).isEqualTo("FAIL: 1 counterexample does not reproduce");
+        assertThat(report.verdictSentence()).isEqualTo("FAIL: 1 counterexample does not reproduce");
         assertThat(Json.of(CheckJson.of(report)).toString()).contains("a.cex: wrong");
     }
 }

@@ -43,7 +43,7 @@ class ExploreReportTest {
     void anEnabledOperationThatNeverRunsIsInconclusive() throws IOException {
         ExploreReport report = report(boastful(), /* strict= */ true, Question.ANY);
         assertThat(report.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
-        assertThat(report.sentence())
+        assertThat(report.verdictSentence())
                 .isEqualTo("INCONCLUSIVE: tiny-boast, enabled but never run: swapoff.finish, swapon");
         assertThat(report.coverage().neverReached()).contains("swapoff.finish", "swapon");
     }
@@ -59,7 +59,7 @@ class ExploreReportTest {
     void depthLimitDoesNotCountAsUnreachableOperations() throws IOException {
         ExploreReport report = report(boastful(), /* strict= */ true, 3);
         assertThat(report.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
-        assertThat(report.sentence()).isEqualTo("INCONCLUSIVE: tiny-boast, the depth of 3 steps was reached");
+        assertThat(report.verdictSentence()).isEqualTo("INCONCLUSIVE: tiny-boast, the depth of 3 steps was reached");
     }
 
     @Test
@@ -70,7 +70,7 @@ class ExploreReportTest {
         assertThat(report.coverage().rejectionsNeverGiven())
                 .contains("fault not-permitted", "munmap out-of-range")
                 .doesNotContain("exit last-mm", "swapon swap-not-off");
-        assertThat(String.join("\n", report.lines()))
+        assertThat(String.join("\n", report.verboseLines()))
                 .contains("arguments never taken  tiny-unmap: reclaim.writeback tagalloc=fails");
         JsonObject preset = Json.of(report.json())
                 .getAsJsonObject()
@@ -93,7 +93,7 @@ class ExploreReportTest {
         Set<String> frozen = new HashSet<>(twin.frozen());
         frozen.add("stg");
         Preset equalPages = new Preset(twin.name(), "equal pages", twin.bounds(), frozen);
-        assertThat(report(equalPages, /* strict= */ false, Question.ANY).sentence())
+        assertThat(report(equalPages, /* strict= */ false, Question.ANY).verdictSentence())
                 .isEqualTo("INCONCLUSIVE: wide-2slots-zap+adi, it never had two pages in swap at once");
     }
 
@@ -104,7 +104,7 @@ class ExploreReportTest {
     })
     void aTwinWithTheBoundsOfItsOriginalIsInconclusive(String twin, String original, String goal) throws IOException {
         Preset narrow = Presets.get(twin).withBounds(Presets.get(original).bounds());
-        assertThat(report(narrow, /* strict= */ false, Question.ANY).sentence())
+        assertThat(report(narrow, /* strict= */ false, Question.ANY).verdictSentence())
                 .isEqualTo("INCONCLUSIVE: " + twin + ", it never had " + goal);
     }
 
@@ -116,10 +116,10 @@ class ExploreReportTest {
         frozen.add("reclaim.add-to-swap");
         ExploreReport report = report(
                 new Preset(whole.name(), "nothing in swap", whole.bounds(), frozen), /* strict= */ false, Question.ANY);
-        assertThat(report.sentence()).isEqualTo("INCONCLUSIVE: zap+swapoff, its features never acted on the same page");
-        ExploreTable table = new ExploreTable(report.strict());
+        assertThat(report.verdictSentence()).isEqualTo("INCONCLUSIVE: zap+swapoff, its features never acted on the same page");
+        ExploreTable table = new ExploreTable(report.requiresEveryOperation());
         report.rows().forEach(table::add);
-        assertThat(table.text(report.left()))
+        assertThat(table.text(report.presetsNotSearched()))
                 .endsWith("\t0\tINCONCLUSIVE: its features never acted on the same page\n");
     }
 }

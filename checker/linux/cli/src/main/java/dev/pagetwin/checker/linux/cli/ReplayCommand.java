@@ -88,7 +88,7 @@ final class ReplayCommand extends TargetCommand {
             rejectStepFiles(inputs);
         }
         // Check a single counterexample now, before a kernel is built or C files are compiled for it.
-        if (hasOneFile && (target.bootsKernel() || !StepFileRunner.accepts(inputs.get(0)))) {
+        if (hasOneFile && (target.bootsKernel() || !StepFileRunner.isStepFile(inputs.get(0)))) {
             target.validateCounterexample(inputs.get(0));
         }
         DebugRequest debug = debugRequest(inputs.size());

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.csource.InheritedFailures;
 import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.model.check.FailureWriter;
-import dev.pagetwin.checker.model.check.Failures;
+import dev.pagetwin.checker.model.check.FailureResults;
 import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.check.RandomCheck;
 import dev.pagetwin.checker.model.random.RandomSearch;
@@ -73,7 +73,7 @@ final class SourceVerdict {
         if (inherited != null && inherited.recordIfInherited(found.preset().bounds(), compare, found.ops(), found.divergence())) {
             return true;
         }
-        String signature = report.prefixed(Failures.signature(found.divergence()));
+        String signature = report.prefixed(FailureResults.signature(found.divergence()));
         boolean isAccepted = context.baseline().accepts(signature);
         if (isAccepted) {
             report.addAcceptedSignature(signature);
@@ -123,7 +123,7 @@ final class SourceVerdict {
                 inconclusive.add(stoppedByInheritedFailure(counterexample.divergence().brief()));
                 return inconclusive.get(0);
             }
-            return report.withPrefixedSignature(Failures.writer(context).write(counterexample, failingDesign, notes));
+            return report.withPrefixedSignature(FailureResults.fileWriter(context).write(counterexample, failingDesign, notes));
         };
         RunResult result = search.apply(writeUnlessInherited);
         return inconclusive.isEmpty() ? result : new RunResult(inconclusive, List.of());

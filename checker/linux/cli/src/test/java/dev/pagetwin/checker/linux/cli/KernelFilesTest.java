@@ -20,7 +20,7 @@ import dev.pagetwin.checker.linux.guest.setup.Setup;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.model.design.DesignPresets;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -93,8 +93,8 @@ class KernelFilesTest {
             RandomSearch search = new RandomSearch(preset, design, Compare.STATE);
             RandomSearch.Found found = search.run(0, Limit.ofSteps(100_000 / presets.size()), Progress.NONE, wanted);
             if (found != null) {
-                return new Hunt(0, Stop.NEVER)
-                        .design(design, Compare.STATE, found)
+                return new RandomFailureShrinker(0, Stop.NEVER)
+                        .shrink(design, Compare.STATE, found)
                         .divergence()
                         .summary();
             }

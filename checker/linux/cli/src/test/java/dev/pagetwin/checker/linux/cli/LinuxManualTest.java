@@ -43,6 +43,6 @@ class LinuxManualTest {
         assertThat(page)
                 .as("%s is stale; run checker/pagetwin spec --update", SpecMarkdown.PAGE)
                 .isNotEqualTo(damaged)
-                .isEqualTo(SpecMarkdown.updated(damaged, ArrowTraces.recorded()));
+                .isEqualTo(SpecMarkdown.updated(damaged, ArrowTraces.readRecorded()));
     }
 }

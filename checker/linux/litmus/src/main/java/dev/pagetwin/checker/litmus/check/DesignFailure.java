@@ -6,7 +6,7 @@ import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.run.CaseResult;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.ReferenceBug;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -44,8 +44,8 @@ public record DesignFailure(Litmus test, Litmus.Case testCase, CaseResult.Failed
     public Counterexample shrunk(Design design, Compare compare, Stop stop) {
         Preset preset = new Preset(test.fileName(), test.name(), run.bounds(), Preset.MORE, Set.of());
 
-        return new Hunt(0, stop)
-                .chainOfOwnOps(design, compare, new RandomSearch.Found(preset, run.ops(), run.divergence()))
+        return new RandomFailureShrinker(0, stop)
+                .shrinkWithSameOperationKinds(design, compare, new RandomSearch.Found(preset, run.ops(), run.divergence()))
                 .withSource("a litmus test");
     }
 }

@@ -14,11 +14,11 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.model.check.FailureWriter;
-import dev.pagetwin.checker.model.check.Failures;
+import dev.pagetwin.checker.model.check.FailureResults;
 import dev.pagetwin.checker.model.check.FileResults;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.guard.Watchdog;
-import dev.pagetwin.checker.model.report.Scope;
+import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -76,7 +76,7 @@ public final class LitmusDesigns {
     private final List<TestResult> countedVerdicts = new ArrayList<>();
 
     public LitmusDesigns(List<DesignUnderTest> designs, RunContext context) {
-        this(designs, Failures.writer(context), context);
+        this(designs, FailureResults.fileWriter(context), context);
     }
 
     public LitmusDesigns(List<DesignUnderTest> designs, FailureWriter writer, RunContext context) {
@@ -103,11 +103,11 @@ public final class LitmusDesigns {
             }
         }
         addUntestedCode(results);
-        StringJoiner conclusion = new StringJoiner("; ").add(FileResults.counts(countedVerdicts));
+        StringJoiner conclusion = new StringJoiner("; ").add(FileResults.describeCounts(countedVerdicts));
         caveats.forEach(conclusion::add);
         List<Design> subjects = designs.stream().map(DesignUnderTest::design).toList();
-        String tested = Phrases.first(MAX_DESIGNS_NAMED, subjects.stream().map(Scope::subject).toList()) + " against the specification";
-        return FileResults.of(results, tested, subjects, conclusion.toString());
+        String tested = Phrases.first(MAX_DESIGNS_NAMED, subjects.stream().map(ScopeSummary::describeDesign).toList()) + " against the specification";
+        return FileResults.summarise(results, tested, subjects, conclusion.toString());
     }
 
     /**
@@ -156,7 +156,7 @@ public final class LitmusDesigns {
     /** Adds a result for the code of each design that no test has executed. */
     private void addUntestedCode(List<TestResult> results) {
         for (DesignUnderTest subject : designs) {
-            List<TestResult> untestedCode = DesignCoverage.gaps(subject.design);
+            List<TestResult> untestedCode = DesignCoverage.gapResults(subject.design);
             results.addAll(untestedCode);
             countedVerdicts.addAll(untestedCode);
         }
@@ -228,6 +228,6 @@ public final class LitmusDesigns {
     private static TestResult reportUnshrunk(DesignFailure failure) {
         Divergence divergence = Texts.sanitise(failure.run().divergence());
         return ModelVerdicts.judge(new Diverged(failure.origin(), divergence.summary() + "; not shrunk"))
-                .withSignature(Failures.signature(divergence));
+                .withSignature(FailureResults.signature(divergence));
     }
 }

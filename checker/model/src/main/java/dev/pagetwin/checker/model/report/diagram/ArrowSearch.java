@@ -114,7 +114,7 @@ final class ArrowSearch {
     private Projection enqueueIfNew(Machine m, List<Op> steps) {
         boolean contpte = preset.bounds().cont() > 0;
         Projection projection = contpte ? Projection.of(m, implementation.words(m)) : Projection.of(m);
-        if (visited.add(new Visited(m, projection.in(Diagram.CONTPTE)))) {
+        if (visited.add(new Visited(m, projection.statesIn(Diagram.CONTPTE)))) {
             queue.add(new Node(m, projection, contpte ? kernel.snapshot() : null, steps));
         }
         return projection;

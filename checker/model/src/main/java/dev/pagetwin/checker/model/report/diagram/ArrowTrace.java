@@ -15,7 +15,7 @@ public record ArrowTrace(Arrow arrow, Preset preset, List<Op> steps) {
     }
 
     /** Whether the preset saves tags at unmap, as SPARC ADI does. */
-    public boolean adi() {
+    public boolean isSparcAdi() {
         return preset.bounds().profile().save() == Profile.SaveAt.UNMAP;
     }
 }

@@ -36,7 +36,7 @@ public final class ArrowTraces {
      * Orders the traces of one arrow, best first. The diagrams describe arm64, so a trace for SPARC ADI is used only
      * where arm64 has none. Otherwise the shorter trace is better.
      */
-    static final Comparator<ArrowTrace> PREFERRED = Comparator.comparing(ArrowTrace::adi)
+    static final Comparator<ArrowTrace> PREFERRED = Comparator.comparing(ArrowTrace::isSparcAdi)
             .thenComparingInt(trace -> trace.steps().size());
 
     private final Map<Arrow, Map<OpKind, ArrowTrace>> traces = new TreeMap<>();
@@ -59,7 +59,7 @@ public final class ArrowTraces {
      *
      * @throws IllegalStateException if a step is no longer in its preset
      */
-    public static ArrowTraces recorded() {
+    public static ArrowTraces readRecorded() {
         ArrowTraces recorded = new ArrowTraces();
         Map<String, Preset> presets = new HashMap<>();
         // The alphabet of a preset is the set of all its steps. Here each step is looked up by its text.
@@ -104,7 +104,7 @@ public final class ArrowTraces {
     }
 
     /** One trace for each operation that takes the arrow, in the order of {@link Ops#KINDS}. */
-    public List<ArrowTrace> of(Arrow arrow) {
+    public List<ArrowTrace> tracesOf(Arrow arrow) {
         return List.copyOf(traces.getOrDefault(arrow, Map.of()).values());
     }
 

@@ -76,19 +76,19 @@ public final class Projection {
     /** Projects the state after one step of a run onto every diagram. */
     public static Projection of(RecordedRun run, int step) {
         // A RecordedRun.Frame is the snapshot after one step, and not a page frame.
-        RecordedRun.Frame frame = run.frames().get(step);
+        RecordedRun.StepSnapshot frame = run.snapshots().get(step);
         Machine m = frame.spec().machine();
         boolean hasContpte = m.bounds().cont() > 0;
         return hasContpte ? of(m, rawPtesOf(frame)) : of(m);
     }
 
     /** The bits of each PTE, which only the implementation has. */
-    private static Map<String, Long> rawPtesOf(RecordedRun.Frame frame) {
-        return frame.implOnly().words();
+    private static Map<String, Long> rawPtesOf(RecordedRun.StepSnapshot frame) {
+        return frame.implOnly().rawPtes();
     }
 
     /** Whether the implementation has set {@code PTE_CONT} in some, but not all, PTEs of an address's contpte block. */
-    public static boolean isTorn(RecordedRun.Frame frame, MmId mm, Va va) {
+    public static boolean hasMixedContBits(RecordedRun.StepSnapshot frame, MmId mm, Va va) {
         int blockPtes = frame.spec().machine().bounds().cont();
         // The size of a block is a power of two, so this rounds down to the start of the block.
         int first = va.index() & -blockPtes;
@@ -113,7 +113,7 @@ public final class Projection {
     }
 
     /** The states of all objects of a diagram, in the order of their ids. */
-    public List<DiagramState> in(Diagram diagram) {
+    public List<DiagramState> statesIn(Diagram diagram) {
         List<DiagramState> found = new ArrayList<>();
         for (DiagramState state : states) {
             if (state != null && state.diagram() == diagram) {

@@ -75,7 +75,7 @@ public final class CexPage {
             return page;
         }
         // Name the lines of the design that have to do with the failure, and then the related files.
-        return page.withAdvice(FailureAdvice.evidence(cex, recording, design))
+        return page.withAdvice(FailureAdvice.placesToLookAt(cex, recording, design))
                 .withAdvice(FailureAdvice.relatedFiles(cex, design));
     }
 
@@ -86,15 +86,15 @@ public final class CexPage {
         page.model.put("failure", false);
         page.model.put("title", title);
         // The state after step 0 is the state at boot.
-        Bounds bounds = recording.after(0).spec().machine().bounds();
-        page.model.put("about", CexFacts.aboutMachine(preset, bounds).entrySet());
+        Bounds bounds = recording.snapshotAfter(0).spec().machine().bounds();
+        page.model.put("about", CexFacts.machineFields(preset, bounds).entrySet());
         steps.forEach(page.stepList::addPassingStep);
         return page;
     }
 
     /** Adds lines above the source. The page opens at the first source location that any of them names. */
     public CexPage withAdvice(List<String> lines) {
-        lines.forEach(line -> advice.add(sources.link(line.strip())));
+        lines.forEach(line -> advice.add(sources.splitIntoLinks(line.strip())));
         return this;
     }
 
@@ -114,7 +114,7 @@ public final class CexPage {
     public String html() {
         model.put("steps", stepList.templateValues());
         model.put("advice", advice);
-        model.put("excerpts", sources.read());
+        model.put("excerpts", sources.readExcerpts());
         boolean recordsHookCalls = design != null && design.probe().tracesCalls();
         model.put("hasHooks", recordsHookCalls);
         model.put("data", Templates.data(StateData.of(recording)));
@@ -128,7 +128,7 @@ public final class CexPage {
         model.put("title", FailureSentence.of(cex));
         model.put("replay", replay);
         model.put("warning", replayWarning(failure));
-        Map<String, String> sentenceByRule = CexFacts.sentences(cex);
+        Map<String, String> sentenceByRule = CexFacts.statementsOfBrokenProperties(cex);
         model.put(
                 "broken",
                 failure.broken().stream()
@@ -170,8 +170,8 @@ public final class CexPage {
         model.put("subject", cex.isUntitled() ? "" : cex.title());
         model.put("description", cex.isUntitled() ? "" : description);
         model.put("why", cex.why());
-        model.put("rationales", CexFacts.rationales(cex).entrySet());
-        model.put("about", CexFacts.about(cex).entrySet());
+        model.put("rationales", CexFacts.explanationsOfBrokenRules(cex).entrySet());
+        model.put("about", CexFacts.footerFields(cex).entrySet());
     }
 
     /** The link from the report of a whole run to a counterexample's page in the same directory. */

@@ -68,7 +68,7 @@ final class CexPageSteps {
         // A step can fail by its state although its result is right. Show both results only if they differ.
         failedStep.put("result", found.equals(expected) ? resultText(last.result()) : found + ", expected " + expected);
 
-        for (RecordedRun.LaterStep later : recording.progressCheck()) {
+        for (RecordedRun.LaterStep later : recording.progressCheckSteps()) {
             addStep(later.op(), later.calls(), /* fails= */ false);
         }
         addHeadingAbove(stepCount, "The check of progress goes on:");
@@ -119,7 +119,7 @@ final class CexPageSteps {
         TracedStep knownCalls = calls == null ? TracedStep.EMPTY : calls;
         for (HookText.Row row : HookText.rows(knownCalls, recording.focus(), recording.divergence(), fails)) {
             // Only a place in the user's own code becomes a link.
-            List<Piece> place = row.byUser() ? sources.link(row.place()) : List.of(Piece.plain(row.place()));
+            List<Piece> place = row.byUser() ? sources.splitIntoLinks(row.place()) : List.of(Piece.plain(row.place()));
             hooks.add(new HookRow(row.nested(), row.isGap(), row.text(), place));
         }
         String name = Ops.kindOf(op).name();
@@ -155,7 +155,7 @@ final class CexPageSteps {
      */
     private void groupByCall() {
         // A frame of the recording holds the states after one step.
-        Bounds bounds = recording.frames().get(0).spec().machine().bounds();
+        Bounds bounds = recording.snapshots().get(0).spec().machine().bounds();
         // For each step, the index of the first step of its call.
         List<Integer> firstSteps = StepGroups.of(bounds, ops).firstSteps();
         for (int i = 0; i < steps.size(); i++) {

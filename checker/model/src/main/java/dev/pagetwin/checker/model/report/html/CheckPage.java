@@ -28,16 +28,16 @@ public final class CheckPage {
     /** Builds the report, with links to the pages of the counterexamples. Sections that depend on timing come last. */
     public static RunPage of(CheckReport report, List<Found> cexLinks, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
-        sections.add(RunPages.propertiesSection(report.coverage().preconditions()));
+        sections.add(SharedSections.propertiesSection(report.coverage().preconditions()));
         sections.add(operationsSection(report.coverage()));
         sections.add(racesSection(report.coverage().races()));
         sections.add(replaySection(report));
         sections.add(presetsSection(report));
-        RunPages.addThroughputSection(sections, throughput, "steps per second");
+        SharedSections.addThroughputSection(sections, throughput, "steps per second");
 
         List<String> notes = new ArrayList<>();
-        notes.add("design " + report.design() + ", seed " + report.seed() + ", " + report.limit());
-        report.inventory().forEach((part, covered) -> notes.add(part + ": " + covered));
+        notes.add("design " + report.design() + ", seed " + report.seed() + ", " + report.budgetText());
+        report.coverageByPart().forEach((part, covered) -> notes.add(part + ": " + covered));
         notes.addAll(report.notes());
         return new RunPage("check", report.verdictLine(), notes, cexLinks, sections, CheckJson.of(report));
     }
@@ -51,14 +51,14 @@ public final class CheckPage {
             timesRun.put(kind.name(), counts.taken() + counts.failed());
             rows.add(List.of(
                     kind.name(),
-                    Plots.grouped(counts.taken()),
-                    Plots.grouped(counts.failed()),
-                    Plots.grouped(counts.rejections())));
+                    Plots.withCommas(counts.taken()),
+                    Plots.withCommas(counts.failed()),
+                    Plots.withCommas(counts.rejections())));
         });
         return new Section(
                 "Operations",
                 "How often each happened (log scale).",
-                Plots.bars("How often each operation happened", timesRun),
+                Plots.barChart("How often each operation happened", timesRun),
                 List.of("operation", ">taken", ">failed", ">rejected"),
                 rows);
     }
@@ -80,7 +80,7 @@ public final class CheckPage {
                 // This is null if the race can occur.
                 String whyImpossible = ImpossibleRaces.why(race);
                 if (count > 0) {
-                    row.add(Plots.Cell.hit(race + ": " + Plots.grouped(count) + " times"));
+                    row.add(Plots.Cell.hit(race + ": " + Plots.withCommas(count) + " times"));
                 } else if (whyImpossible == null) {
                     row.add(Plots.Cell.missed(race + ": not reached"));
                     missed.add(List.of(
@@ -106,36 +106,36 @@ public final class CheckPage {
      * the design fails. Otherwise it says which seeded bugs were reproduced.
      */
     private static Section replaySection(CheckReport report) {
-        boolean checksChosenDesign = report.replayed().onTarget();
+        boolean checksChosenDesign = report.replayed().ranOnChosenDesign();
         if (checksChosenDesign) {
-            List<List<String>> failures = report.replayed().findings().stream()
+            List<List<String>> failures = report.replayed().unexpectedResults().stream()
                     .map(line -> List.of(line))
                     .toList();
             return new Section(
                     "Replayed counterexamples",
                     report.replayed().countsAndReasons() + ".",
-                    RunPages.NO_CHART,
+                    SharedSections.NO_CHART,
                     List.of("failure"),
                     failures);
         }
         List<List<String>> rows = new ArrayList<>();
-        report.replayed().bugs().forEach((bug, caught) -> rows.add(List.of(bug, caught ? "caught" : "not caught")));
-        int filesAsExpected = report.replayed().held();
-        String note = filesAsExpected + " of " + report.replayed().files()
+        report.replayed().isReproducedByBugId().forEach((bug, caught) -> rows.add(List.of(bug, caught ? "caught" : "not caught")));
+        int filesAsExpected = report.replayed().filesAsExpected();
+        String note = filesAsExpected + " of " + report.replayed().filesReplayed()
                 + " committed counterexamples gave the expected result.";
         return new Section(
-                "Seeded bugs caught by committed counterexamples", note, RunPages.NO_CHART, List.of("bug", "by its file"), rows);
+                "Seeded bugs caught by committed counterexamples", note, SharedSections.NO_CHART, List.of("bug", "by its file"), rows);
     }
 
     private static Section presetsSection(CheckReport report) {
         List<List<String>> rows = report.presets().stream()
                 .map(row -> List.of(
                         row.preset(),
-                        Plots.grouped(row.steps()),
-                        Plots.grouped(row.runs()),
-                        Plots.grouped(row.perSecond())))
+                        Plots.withCommas(row.steps()),
+                        Plots.withCommas(row.runs()),
+                        Plots.withCommas(row.perSecond())))
                 .toList();
         return new Section(
-                "Presets", RunPages.NO_NOTE, RunPages.NO_CHART, List.of("preset", ">steps", ">runs", ">steps per second"), rows);
+                "Presets", SharedSections.NO_NOTE, SharedSections.NO_CHART, List.of("preset", ">steps", ">runs", ">steps per second"), rows);
     }
 }

@@ -27,9 +27,9 @@ public final class ExplorePage {
         List<Section> sections = new ArrayList<>();
         sections.add(statesSection(report));
         sections.add(depthsSection(report));
-        sections.add(RunPages.propertiesSection(report.coverage().preconditions()));
+        sections.add(SharedSections.propertiesSection(report.coverage().preconditions()));
         sections.add(operationsByPresetSection(report));
-        RunPages.addThroughputSection(sections, throughput, "new states per second");
+        SharedSections.addThroughputSection(sections, throughput, "new states per second");
         List<String> notes = new ArrayList<>(List.of(report.subject()));
         notes.addAll(report.allNotes());
         return new RunPage("explore", report.verdictLine(), notes, cexLinks, sections, report.json());
@@ -45,16 +45,16 @@ public final class ExplorePage {
             states.put(name, distinctStates);
             rows.add(List.of(
                     name,
-                    Plots.grouped(distinctStates),
-                    Plots.grouped(row.outcome().transitions()),
+                    Plots.withCommas(distinctStates),
+                    Plots.withCommas(row.outcome().transitions()),
                     String.valueOf(row.depth()),
                     String.valueOf(row.stuck()),
-                    report.outcome(row)));
+                    report.describeOutcome(row)));
         }
         return new Section(
                 "States",
                 "Log scale.",
-                Plots.bars("States of each preset", states),
+                Plots.barChart("States of each preset", states),
                 List.of("preset", ">states", ">transitions", ">depth", ">stuck", "result"),
                 rows);
     }
@@ -71,10 +71,10 @@ public final class ExplorePage {
         }
         return new Section(
                 "New states at each depth",
-                RunPages.NO_NOTE,
-                Plots.curves("New states at each depth", "depth", "new states", curves),
-                RunPages.NO_HEADINGS,
-                RunPages.NO_ROWS);
+                SharedSections.NO_NOTE,
+                Plots.lineChart("New states at each depth", "depth", "new states", curves),
+                SharedSections.NO_HEADINGS,
+                SharedSections.NO_ROWS);
     }
 
     private static Section operationsByPresetSection(ExploreReport report) {
@@ -99,7 +99,7 @@ public final class ExplorePage {
                         + "-: disabled.",
                 Plots.grid("Operations taken in each preset", presets, totals.size(), cells),
                 List.of("operation", ">taken"),
-                RunPages.tableRows(totals));
+                SharedSections.tableRows(totals));
     }
 
     /** How often an operation has run in a preset; {@code count} is null if the preset disables it. */
@@ -110,6 +110,6 @@ public final class ExplorePage {
         }
         return count == 0
                 ? Plots.Cell.missed(label + "never taken")
-                : Plots.Cell.hit(label + Plots.grouped(count) + " times");
+                : Plots.Cell.hit(label + Plots.withCommas(count) + " times");
     }
 }

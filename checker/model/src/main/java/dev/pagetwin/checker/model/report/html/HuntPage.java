@@ -30,7 +30,7 @@ public final class HuntPage {
         List<Section> sections = new ArrayList<>();
         sections.add(lengthsSection(report));
         sections.add(stepsToDetectSection(report));
-        RunPages.addThroughputSection(sections, throughput, "steps per second");
+        SharedSections.addThroughputSection(sections, throughput, "steps per second");
         return new RunPage(
                 "hunt", report.verdictLine(), List.of("seed " + report.seed()), cexLinks, sections, report.json());
     }
@@ -40,20 +40,20 @@ public final class HuntPage {
         Map<String, Plots.BeforeAndAfter> pairs = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();
         for (HuntReport.Row row : report.rows()) {
-            SeededBugSearch.Detected search = row.caught();
+            SeededBugSearch.SearchedBug search = row.search();
             SeededBug bug = search.bug();
             // The counterexample is null if the search has not found the bug.
             Counterexample cex = search.counterexample();
             String foundBy = cex == null ? "not found" : "random search, seed " + report.seed();
             long length = cex == null ? 0 : cex.steps().size();
-            long lengthBeforeShrinking = search.found().size();
+            long lengthBeforeShrinking = search.stepsBeforeShrinking().size();
             if (cex != null) {
                 pairs.put(bug.id(), new Plots.BeforeAndAfter(lengthBeforeShrinking, length));
             }
             rows.add(List.of(
                     bug.id(),
                     foundBy,
-                    Plots.grouped(search.steps()),
+                    Plots.withCommas(search.stepsSearched()),
                     String.format(Locale.ROOT, "%.1f", row.nanos() / NANOS_PER_SECOND),
                     cex == null ? "-" : String.valueOf(lengthBeforeShrinking),
                     cex == null ? "-" : String.valueOf(length),
@@ -63,7 +63,7 @@ public final class HuntPage {
         return new Section(
                 "Seeded bugs, before and after shrinking",
                 "Outline: original length. Bar: length after shrinking. Log scale.",
-                Plots.pairs("Run lengths before and after shrinking", pairs),
+                Plots.beforeAndAfterChart("Run lengths before and after shrinking", pairs),
                 List.of("bug", "found by", ">steps run", ">seconds", ">found", ">length", ">shortest", "must break"),
                 rows);
     }
@@ -71,12 +71,12 @@ public final class HuntPage {
     private static Section stepsToDetectSection(HuntReport report) {
         Map<String, Long> steps = new LinkedHashMap<>();
         report.rows()
-                .forEach(row -> steps.put(row.caught().bug().id(), row.caught().steps()));
+                .forEach(row -> steps.put(row.search().bug().id(), row.search().stepsSearched()));
         return new Section(
                 "Steps until found",
                 "Random steps taken (log scale).",
-                Plots.bars("Random steps taken until each bug was found", steps),
-                RunPages.NO_HEADINGS,
-                RunPages.NO_ROWS);
+                Plots.barChart("Random steps taken until each bug was found", steps),
+                SharedSections.NO_HEADINGS,
+                SharedSections.NO_ROWS);
     }
 }

@@ -30,7 +30,7 @@ public record PassingRun(Preset preset, List<Counterexample.Step> steps, Recorde
         }
         List<Counterexample.Step> steps = new ArrayList<>();
         for (Op op : ops) {
-            Machine before = recording.frames().get(steps.size()).spec().machine();
+            Machine before = recording.snapshots().get(steps.size()).spec().machine();
             steps.add(new Counterexample.Step(op, op.apply(before).result()));
         }
         return new PassingRun(preset, List.copyOf(steps), recording);

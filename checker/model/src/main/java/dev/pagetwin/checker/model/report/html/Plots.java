@@ -85,7 +85,7 @@ public final class Plots {
     record BeforeAndAfter(long before, long after) {}
 
     /** A bar chart on a log scale, with a row for each value. Zero is labelled "never". */
-    static String bars(String label, Map<String, Long> values) {
+    static String barChart(String label, Map<String, Long> values) {
         Svg svg = new Svg(NAMES_WIDTH + LONGEST_BAR + VALUE_WIDTH, heightOfRows(values.size()), label);
         long highest = values.values().stream().mapToLong(Long::longValue).max().orElse(1);
         double logOfHighest = logScale(highest);
@@ -95,18 +95,18 @@ public final class Plots {
             double width = logOfHighest == 0 ? 0 : LONGEST_BAR * logScale(value) / logOfHighest;
             double baseline = top + TEXT_HEIGHT;
             svg.text("", NAMES_WIDTH - NAME_GAP, baseline, "end", row.getKey());
-            svg.rect("bar-a", NAMES_WIDTH, top + PADDING, width, BAR_HEIGHT, row.getKey() + ": " + grouped(value));
-            String valueText = value == 0 ? "never" : grouped(value);
+            svg.rect("bar-a", NAMES_WIDTH, top + PADDING, width, BAR_HEIGHT, row.getKey() + ": " + withCommas(value));
+            String valueText = value == 0 ? "never" : withCommas(value);
             svg.text(value == 0 ? "" : "dim", NAMES_WIDTH + width + VALUE_GAP, baseline, "start", valueText);
             top += ROW_HEIGHT;
         }
-        return svg.done();
+        return svg.finish();
     }
 
     /**
      * A bar chart on a log scale. Each row has an outline for the value before, and a filled bar for the value after.
      */
-    static String pairs(String label, Map<String, BeforeAndAfter> values) {
+    static String beforeAndAfterChart(String label, Map<String, BeforeAndAfter> values) {
         long highest = values.values().stream()
                 .mapToLong(pair -> Math.max(pair.before(), pair.after()))
                 .max()
@@ -121,14 +121,14 @@ public final class Plots {
             double filledWidth = scale * logScale(pair.after());
             double baseline = top + TEXT_HEIGHT;
             svg.text("", NAMES_WIDTH - NAME_GAP, baseline, "end", name);
-            svg.rect("bar-a", NAMES_WIDTH, top + PADDING, filledWidth, BAR_HEIGHT, name + ": " + grouped(pair.after()));
+            svg.rect("bar-a", NAMES_WIDTH, top + PADDING, filledWidth, BAR_HEIGHT, name + ": " + withCommas(pair.after()));
             svg.rect("bar-b", NAMES_WIDTH, top + PADDING, outlineWidth, BAR_HEIGHT, "");
-            String valueText = grouped(pair.before()) + " → " + grouped(pair.after());
+            String valueText = withCommas(pair.before()) + " → " + withCommas(pair.after());
             svg.text(
                     "dim", NAMES_WIDTH + Math.max(outlineWidth, filledWidth) + VALUE_GAP, baseline, "start", valueText);
             top += ROW_HEIGHT;
         }
-        return svg.done();
+        return svg.finish();
     }
 
     /** The logarithm by which bars are scaled. Adding 1 gives the value 0 a bar of length 0. */
@@ -162,11 +162,11 @@ public final class Plots {
             double centre = GRID_LEFT + CELL_SIZE * (number - 1) + CELL_SIZE / 2;
             svg.text("dim", centre, GRID_TOP - NAME_GAP, "middle", String.valueOf(number));
         }
-        return svg.done();
+        return svg.finish();
     }
 
     /** A line chart with a named curve for each list of points. Both axes start at zero. */
-    public static String curves(String label, String xTitle, String yTitle, Map<String, List<Point>> curves) {
+    public static String lineChart(String label, String xTitle, String yTitle, Map<String, List<Point>> curves) {
         double maxX = maximum(curves, Point::x);
         double maxY = maximum(curves, Point::y);
         Svg svg = new Svg(CHART_LEFT + CHART_WIDTH + CHART_RIGHT, CHART_TOP + CHART_HEIGHT + CHART_BOTTOM, label);
@@ -184,7 +184,7 @@ public final class Plots {
                 drawName(svg, name, pixels.get(pixels.size() - 1), usedTextRows);
             }
         });
-        return svg.done();
+        return svg.finish();
     }
 
     /** Draws each axis with its title, 0 and its highest value. The small offsets move a text clear of the axis. */
@@ -195,7 +195,7 @@ public final class Plots {
         svg.line("axis", CHART_LEFT, bottom, right, bottom);
 
         // The labels of the y axis.
-        svg.text("dim", CHART_LEFT - NAME_GAP, CHART_TOP + 8, "end", grouped(Math.round(maxY)));
+        svg.text("dim", CHART_LEFT - NAME_GAP, CHART_TOP + 8, "end", withCommas(Math.round(maxY)));
         svg.text("dim", CHART_LEFT - NAME_GAP, bottom, "end", "0");
         svg.text("dim", CHART_LEFT + 4, CHART_TOP - 4, "start", yTitle);
 
@@ -230,7 +230,7 @@ public final class Plots {
     }
 
     /** A number with commas between its thousands. */
-    static String grouped(long number) {
+    static String withCommas(long number) {
         return String.format(Locale.ROOT, "%,d", number);
     }
 }

@@ -20,8 +20,8 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Supplies the source pane of a {@link CexPage}. The page passes each of its texts through {@link #link}, which turns
- * every <em>place</em> in it, such as {@code BySlot.java:21}, into a link. In the end, {@link #read} finds the files
+ * Supplies the source pane of a {@link CexPage}. The page passes each of its texts through {@link #splitIntoLinks}, which turns
+ * every <em>place</em> in it, such as {@code BySlot.java:21}, into a link. In the end, {@link #readExcerpts} finds the files
  * and returns the lines around those places.
  */
 final class SourceExcerpts {
@@ -69,7 +69,7 @@ final class SourceExcerpts {
     }
 
     /** Splits a text into its places and the rest, and remembers the places. */
-    List<Piece> link(String text) {
+    List<Piece> splitIntoLinks(String text) {
         List<Piece> pieces = new ArrayList<>();
         int end = 0;
         for (Matcher place = PLACE.matcher(text); place.find(); end = place.end()) {
@@ -85,7 +85,7 @@ final class SourceExcerpts {
     }
 
     /** An excerpt of each file that has been linked. */
-    List<Excerpt> read() {
+    List<Excerpt> readExcerpts() {
         List<Excerpt> excerpts = new ArrayList<>();
         linesByFile.forEach((file, places) -> excerpts.add(excerpt(file, places)));
         return excerpts;

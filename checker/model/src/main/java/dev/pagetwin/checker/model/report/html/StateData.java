@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.report.html;
 
-import dev.pagetwin.checker.model.report.Lane;
-import dev.pagetwin.checker.model.report.LaneKind;
-import dev.pagetwin.checker.model.report.Lanes;
+import dev.pagetwin.checker.model.report.ObjectTimeline;
+import dev.pagetwin.checker.model.report.TimelineKind;
+import dev.pagetwin.checker.model.report.ObjectTimelines;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -36,42 +36,42 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
     record Timeline(String name, String kind, boolean isEvent, boolean isSuspect, Map<Integer, List<Object>> values) {}
 
     static StateData of(RecordedRun recording) {
-        List<Lane> changed = Lanes.of(recording);
-        List<Lane> shown = Lanes.mostRelevant(changed, recording.focus(), MAX_OBJECTS);
-        Set<Lane> kept = new HashSet<>(shown);
+        List<ObjectTimeline> changed = ObjectTimelines.ofChangedObjects(recording);
+        List<ObjectTimeline> shown = ObjectTimelines.mostRelevant(changed, recording.focus(), MAX_OBJECTS);
+        Set<ObjectTimeline> kept = new HashSet<>(shown);
         Map<Integer, Integer> leftOut = new TreeMap<>();
-        for (Lane lane : changed) {
+        for (ObjectTimeline lane : changed) {
             if (!kept.contains(lane)) {
                 lane.changes().forEach(change -> leftOut.merge(change.step(), 1, Integer::sum));
             }
         }
         // A timeline that sums up many pages comes first. A call in progress matters least, and comes last.
-        Comparator<Lane> displayOrder = Comparator.comparing(
-                        (Lane lane) -> !lane.kind().isSummary())
-                .thenComparing(lane -> lane.kind() == LaneKind.CALL);
+        Comparator<ObjectTimeline> displayOrder = Comparator.comparing(
+                        (ObjectTimeline lane) -> !lane.kind().isSummary())
+                .thenComparing(lane -> lane.kind() == TimelineKind.CALL);
         List<Timeline> timelines = shown.stream()
                 .sorted(displayOrder)
                 .map(lane -> timeline(lane, recording))
                 .toList();
-        boolean isReadable = recording.after(recording.lastStep()).impl() != null;
+        boolean isReadable = recording.snapshotAfter(recording.lastStep()).impl() != null;
         return new StateData(recording.firstStep(), recording.lastStep(), isReadable, timelines, leftOut);
     }
 
-    private static Timeline timeline(Lane lane, RecordedRun recording) {
+    private static Timeline timeline(ObjectTimeline lane, RecordedRun recording) {
         Map<Integer, List<Object>> values = new TreeMap<>();
         values.put(recording.firstStep(), attributes(lane.changes().get(0).before()));
         lane.changes().forEach(change -> values.put(change.step(), attributes(change.after())));
         return new Timeline(
                 lane.name(),
                 lane.kind().words(),
-                lane.kind() == LaneKind.TLB,
+                lane.kind() == TimelineKind.TLB,
                 recording.focus().isAbout(lane.symbols()),
                 values);
     }
 
-    private static List<Object> attributes(List<Lane.Attribute> attributes) {
+    private static List<Object> attributes(List<ObjectTimeline.Attribute> attributes) {
         List<Object> texts = new ArrayList<>();
-        for (Lane.Attribute attribute : attributes) {
+        for (ObjectTimeline.Attribute attribute : attributes) {
             String impl = attribute.impl();
             texts.add(impl == null ? attribute.spec() : List.of(attribute.spec(), impl));
         }

@@ -10,7 +10,7 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamWriter;
 
 /**
- * Writes an SVG image, one element for each method call. {@link #done} returns the text. Coordinates are pixels from
+ * Writes an SVG image, one element for each method call. {@link #finish} returns the text. Coordinates are pixels from
  * the top left corner. The {@code style} of an element is its CSS class, from which it gets its colours.
  */
 public final class Svg {
@@ -121,7 +121,7 @@ public final class Svg {
      *
      * @throws IllegalStateException if the JDK's XML writer rejects the element
      */
-    public String done() {
+    public String finish() {
         try {
             out.writeEndElement();
             out.flush();

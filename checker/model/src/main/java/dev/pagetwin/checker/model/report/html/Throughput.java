@@ -16,7 +16,7 @@ public final class Throughput {
     private final Map<String, List<Point>> samplesByPart = new LinkedHashMap<>();
 
     /** Records the cumulative work done so far in this part of the search. */
-    public void at(String part, long total) {
+    public void recordSample(String part, long total) {
         List<Point> samples = samplesByPart.computeIfAbsent(part, name -> new ArrayList<>());
         samples.add(new Point((System.nanoTime() - startNanos) / 1e9, total));
         if (samples.size() > MAX_SAMPLES) {

@@ -99,17 +99,17 @@ class CommonCallsTest {
 
     @Test
     void shrinkingLeavesTheCommittedFileAsItIs() {
-        assertThat(CexFileShrinker.shrunk(COMMITTED, LEAK.design(), Stop.NEVER)).isSameAs(COMMITTED);
+        assertThat(CexFileShrinker.shrink(COMMITTED, LEAK.design(), Stop.NEVER)).isSameAs(COMMITTED);
     }
 
     @Test
     void onlyTheShorterRunIsCalledTheShortest() {
         Preset preset = new Preset("test", "with MADV_FREE", BOUNDS, Preset.MORE, Set.of());
-        Counterexample shortest = ExhaustiveTraceSimplifier.shortest(LEAK.design(), Compare.STATE, LEAK, preset, endingInMadvFree());
+        Counterexample shortest = ExhaustiveTraceSimplifier.toCounterexample(LEAK.design(), Compare.STATE, LEAK, preset, endingInMadvFree());
         assertThat(shortest.ops()).isEqualTo(endingInMadvFree());
         assertThat(shortest.minimal().text()).isEqualTo("7 steps, shortest possible");
 
-        Counterexample shrunk = CexFileShrinker.shrunk(shortest, LEAK.design(), Stop.NEVER);
+        Counterexample shrunk = CexFileShrinker.shrink(shortest, LEAK.design(), Stop.NEVER);
         assertThat(shrunk.ops()).isEqualTo(COMMITTED.ops());
         assertThat(shrunk.minimal().text()).isEqualTo("8 steps, no step can be dropped");
     }

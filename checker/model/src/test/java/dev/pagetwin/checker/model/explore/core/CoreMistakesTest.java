@@ -132,13 +132,13 @@ public class CoreMistakesTest {
     public static String search(String name) {
         for (SizedCore core : CoreSizes.all()) {
             if (core.core().equals(name)) {
-                return CoreCheck.evidence(core, CoreExplorer.explore(core, Stop.NEVER))
+                return CoreCheck.describeSearch(core, CoreExplorer.explore(core, Stop.NEVER))
                         .message();
             }
         }
         Preset preset = Presets.get(name);
         TieModel model = StorageTieModel.covers(preset) ? new StorageTieModel(preset) : new SwapTieModel(preset);
-        return CoreCheck.evidence(model, new Search(model, Options.defaults()).run())
+        return CoreCheck.describeSearch(model, new Search(model, Options.defaults()).run())
                 .message();
     }
 }

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.spec.op.compound.Bulk;
@@ -114,7 +114,7 @@ class BulkSeededBugsTest {
                     .findFirst()
                     .orElseThrow();
             String text = Counterexamples.print(
-                    new Hunt(0, Stop.NEVER).design(planned.design(), planned.compare(), planned.execute()));
+                    new RandomFailureShrinker(0, Stop.NEVER).shrink(planned.design(), planned.compare(), planned.execute()));
             assertThat(TargetReplay.of(Counterexamples.parse("found.cex", text), planned.design(), planned.compare())
                             .failure())
                     .isNotNull();

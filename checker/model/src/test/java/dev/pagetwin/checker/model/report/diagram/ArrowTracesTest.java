@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /** Keeps the recorded arrows current. */
 class ArrowTracesTest {
     private static final String STALE = "the arrows are stale; run checker/pagetwin spec --search";
-    private static final ArrowTraces RECORDED = ArrowTraces.recorded();
+    private static final ArrowTraces RECORDED = ArrowTraces.readRecorded();
 
     @Test
     void eachTraceEndsWithItsArrow() {
@@ -37,7 +37,7 @@ class ArrowTracesTest {
     void aShortSearchFindsNothingNewOrShorter() {
         assertThat(ArrowTraces.search(300, Progress.NONE).all())
                 .isNotEmpty()
-                .allSatisfy(found -> assertThat(RECORDED.of(found.arrow()))
+                .allSatisfy(found -> assertThat(RECORDED.tracesOf(found.arrow()))
                         .as(STALE)
                         .anyMatch(known -> known.operation() == found.operation()
                                 && ArrowTraces.PREFERRED.compare(known, found) <= 0));

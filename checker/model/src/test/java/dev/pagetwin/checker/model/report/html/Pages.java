@@ -11,7 +11,7 @@ import dev.pagetwin.checker.model.report.CheckReport;
 import dev.pagetwin.checker.model.report.CoreReport;
 import dev.pagetwin.checker.model.report.HuntReport;
 import dev.pagetwin.checker.model.report.RecordedRun;
-import dev.pagetwin.checker.model.report.Replayed;
+import dev.pagetwin.checker.model.report.ReplaySummary;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -80,14 +80,14 @@ public final class Pages {
         List<RunPage.Found> found = new ArrayList<>();
         for (String id : List.of("unuse-forgets-restore", "free-keeps-flag", "swap-free-before-restore")) {
             Counterexample cex = of(id);
-            rows.add(new HuntReport.Row(new SeededBugSearch.Detected(bug(id), 1234, cex, cex.ops()), "", 1_500_000_000));
+            rows.add(new HuntReport.Row(new SeededBugSearch.SearchedBug(bug(id), 1234, cex, cex.ops()), "", 1_500_000_000));
             found.add(CexPage.link(cex));
         }
         rows.add(new HuntReport.Row(
-                new SeededBugSearch.Detected(bug("split-forgets-tail-flag"), 9, null, List.of()), "", 1_000_000));
+                new SeededBugSearch.SearchedBug(bug("split-forgets-tail-flag"), 9, null, List.of()), "", 1_000_000));
         Throughput throughput = new Throughput();
-        throughput.at("all bugs", 0);
-        throughput.at("all bugs", 3711);
+        throughput.recordSample("all bugs", 0);
+        throughput.recordSample("all bugs", 3711);
         return HuntPage.of(new HuntReport(1, rows, List.of()), found, throughput);
     }
 
@@ -97,7 +97,7 @@ public final class Pages {
                 "mte",
                 0,
                 "0 steps",
-                new Replayed(0, 0, List.of(), Map.of(), /* onTarget= */ false, Map.of()),
+                new ReplaySummary(0, 0, List.of(), Map.of(), /* onTarget= */ false, Map.of()),
                 "none",
                 "nothing",
                 null,

@@ -15,7 +15,7 @@ class RecordingsTest {
     @Test
     void theDiagramsHaveEveryArrowThatLinuxTook() {
         Set<Sighting> drawn = new HashSet<>();
-        for (ArrowTrace trace : ArrowTraces.recorded().all()) {
+        for (ArrowTrace trace : ArrowTraces.readRecorded().all()) {
             drawn.add(new Sighting(trace.arrow(), Sighting.ANY));
             drawn.add(new Sighting(trace.arrow(), trace.operation().name()));
         }

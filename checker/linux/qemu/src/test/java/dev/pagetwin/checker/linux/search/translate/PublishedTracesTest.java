@@ -36,7 +36,7 @@ class PublishedTracesTest {
 
     private static Set<Program> programs(Capabilities kernel) {
         Set<Program> programs = new LinkedHashSet<>();
-        for (ArrowTrace trace : ArrowTraces.recorded().all()) {
+        for (ArrowTrace trace : ArrowTraces.readRecorded().all()) {
             try {
                 programs.add(Translator.script(trace.preset().bounds(), trace.steps(), kernel)
                         .program());

@@ -14,9 +14,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param symbols the pages, addresses and slots that the name has, such as {@code v0}
  * @param changes its changes in step order; at least one
  */
-public record Lane(LaneKind kind, String name, List<String> symbols, List<Change> changes) {
+public record ObjectTimeline(TimelineKind kind, String name, List<String> symbols, List<Change> changes) {
     /** Whether the implementation ever differs from the specification. */
-    boolean differs() {
+    boolean sidesEverDiffer() {
         return changes.stream()
                 .flatMap(change -> change.after().stream())
                 .anyMatch(attribute -> attribute.impl() != null);
@@ -28,10 +28,10 @@ public record Lane(LaneKind kind, String name, List<String> symbols, List<Change
     }
 
     /** The timeline of these steps alone, if the object changes in any. */
-    Optional<Lane> during(List<Integer> steps) {
+    Optional<ObjectTimeline> restrictedToSteps(List<Integer> steps) {
         List<Change> kept =
                 changes.stream().filter(change -> steps.contains(change.step())).toList();
-        return kept.isEmpty() ? Optional.empty() : Optional.of(new Lane(kind, name, symbols, kept));
+        return kept.isEmpty() ? Optional.empty() : Optional.of(new ObjectTimeline(kind, name, symbols, kept));
     }
 
     /** All attributes of the object, before and after a step that has changed some. */

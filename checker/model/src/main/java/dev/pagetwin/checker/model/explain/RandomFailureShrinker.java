@@ -44,7 +44,7 @@ import java.util.stream.Collectors;
  * with the specification. A {@link RandomSearch.Found} is the failing run: its machine, its steps, and the
  * {@link Divergence} (mismatch) at its last step.
  */
-public final class Hunt {
+public final class RandomFailureShrinker {
     /** A shrunk run of more steps is hard to read, so a shorter failure is worth a search. */
     private static final int READABLE_STEPS = 40;
 
@@ -55,7 +55,7 @@ public final class Hunt {
     private final Stop stop;
 
     /** The {@code seed} drives the random searches. The {@code stop} signal cancels both searching and shrinking. */
-    public Hunt(long seed, Stop stop) {
+    public RandomFailureShrinker(long seed, Stop stop) {
         this.seed = seed;
         this.stop = stop;
     }
@@ -65,23 +65,23 @@ public final class Hunt {
      *
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
-    public Counterexample design(Design design, Compare compare, RandomSearch.Found found) {
-        return shrunkAndDescribed(design, compare, found, /* allowed= */ op -> true)
+    public Counterexample shrink(Design design, Compare compare, RandomSearch.Found found) {
+        return shrinkAndDescribe(design, compare, found, /* allowed= */ op -> true)
                 .withSource("seed " + seed);
     }
 
     /**
-     * Like {@link #design}, for a failure of the random search that {@code schedule} has planned. If the shrunk run is
+     * Like {@link #shrink}, for a failure of the random search that {@code schedule} has planned. If the shrunk run is
      * long, searches for a shorter failure with the same identity, shrinks that failure too, and returns the shorter of
      * the two counterexamples.
      *
      * @param wanted selects the failures that may be reported
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
-    public Counterexample searchingAgainIfLong(
+    public Counterexample shrinkOrFindShorter(
             RunSchedule schedule, RandomSearch.Found found, Predicate<RandomSearch.Found> wanted, Progress progress) {
         Design design = schedule.design();
-        Counterexample first = design(design, schedule.compare(), found);
+        Counterexample first = shrink(design, schedule.compare(), found);
         if (first.steps().size() <= READABLE_STEPS) {
             return first;
         }
@@ -98,18 +98,18 @@ public final class Hunt {
         if (shorter == null) {
             return first;
         }
-        Counterexample second = design(design, schedule.compare(), shorter);
+        Counterexample second = shrink(design, schedule.compare(), shorter);
         return second.steps().size() < first.steps().size() ? second : first;
     }
 
     /**
-     * Like {@link #design}, for a failure of a jqwik test. This object must have been created with the test's seed.
+     * Like {@link #shrink}, for a failure of a jqwik test. This object must have been created with the test's seed.
      *
      * @param allowed the operations that the run may use up to its divergence
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
-    public Counterexample chain(Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed) {
-        return shrunkAndDescribed(design, compare, found, allowed).withSource("jqwik, seed " + seed);
+    public Counterexample shrinkJqwikFailure(Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed) {
+        return shrinkAndDescribe(design, compare, found, allowed).withSource("jqwik, seed " + seed);
     }
 
     /**
@@ -118,20 +118,20 @@ public final class Hunt {
      *
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
-    public Counterexample chainOfOwnOps(Design design, Compare compare, RandomSearch.Found found) {
+    public Counterexample shrinkWithSameOperationKinds(Design design, Compare compare, RandomSearch.Found found) {
         Set<OpKind> kinds = found.ops().stream().map(op -> Ops.kindOf(op)).collect(Collectors.toSet());
-        return chain(design, compare, found, op -> kinds.contains(Ops.kindOf(op)));
+        return shrinkJqwikFailure(design, compare, found, op -> kinds.contains(Ops.kindOf(op)));
     }
 
     /** Runs all four stages of the class comment. The shrinker may use only the {@code allowed} operations. */
-    private Counterexample shrunkAndDescribed(
+    private Counterexample shrinkAndDescribe(
             Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed) {
         // Stage 1: shrink the machine, and then the steps.
-        RandomSearch.Found smaller = withSmallerSizes(design, compare, found, allowed, stop);
+        RandomSearch.Found smaller = onSmallerMachine(design, compare, found, allowed, stop);
         Preset preset = smaller.preset();
         Bounds bounds = preset.bounds();
         MinimisedRun minimised =
-                shrinker(design, compare, smaller, allowed, stop).minimise();
+                newSizeShrinker(design, compare, smaller, allowed, stop).minimise();
 
         // Stage 2: throw if the reference implementation fails the same steps.
         ReferenceBug.throwIfReferenceFailsToo(bounds, design, minimised.ops());
@@ -153,13 +153,13 @@ public final class Hunt {
      * Shrinks the machine on which the run fails. Returns {@code found} itself if the run is small already, or if the
      * failure does not repeat on the smaller machine.
      */
-    private static RandomSearch.Found withSmallerSizes(
+    private static RandomSearch.Found onSmallerMachine(
             Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed, Stop stop) {
         Bounds bounds = found.preset().bounds();
         if (!SizeShrinker.appliesTo(bounds, found.ops().size())) {
             return found;
         }
-        SizedRun smaller = shrinker(design, compare, found, allowed, stop).shrink();
+        SizedRun smaller = newSizeShrinker(design, compare, found, allowed, stop).shrink();
         Run replay = Run.of(smaller.bounds(), design, compare, smaller.ops());
         Divergence divergence = replay.divergence();
         // The design may be a patch to existing code. If the smaller run also fails without the patch, then shrinking
@@ -171,7 +171,7 @@ public final class Hunt {
     }
 
     /** Creates a shrinker. Its {@code shrink()} reduces the machine, and its {@code minimise()} reduces the steps. */
-    private static SizeShrinker shrinker(
+    private static SizeShrinker newSizeShrinker(
             Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed, Stop stop) {
         return new SizeShrinker(
                 new SizedRun(found.preset().bounds(), found.ops()),

@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param path the input file, or {@code -} for standard input
  * @param original the counterexample that was read from there
  */
-record Shrinking(Path path, CexFile original, RunContext context) {
+record ShrinkResults(Path path, CexFile original, RunContext context) {
     /** The file does not fail as recorded. {@code found} is the failure that it has instead, or null. */
     RunResult doesNotReproduce(@Nullable Divergence found) {
         String instead = found == null ? "all steps pass" : "it " + found.summary();

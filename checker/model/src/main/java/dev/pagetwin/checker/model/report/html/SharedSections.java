@@ -5,14 +5,14 @@ import java.util.List;
 import java.util.Map;
 
 /** The parts of an HTML report that {@link HuntPage}, {@link CheckPage} and {@link ExplorePage} share. */
-final class RunPages {
+final class SharedSections {
     // The values for the parts that a section does not have.
     static final String NO_NOTE = "";
     static final String NO_CHART = "";
     static final List<String> NO_HEADINGS = List.of();
     static final List<List<String>> NO_ROWS = List.of();
 
-    private RunPages() {}
+    private SharedSections() {}
 
     /**
      * How often each property (a rule that the checker verifies) was tested. A property is only tested in the states or
@@ -22,7 +22,7 @@ final class RunPages {
         return new Section(
                 "Properties reached",
                 "How often the precondition of each was met (log scale).",
-                Plots.bars("How often the precondition of each property was met", preconditions),
+                Plots.barChart("How often the precondition of each property was met", preconditions),
                 List.of("property", ">precondition met"),
                 tableRows(preconditions));
     }
@@ -30,7 +30,7 @@ final class RunPages {
     /** A table of two columns: each name, and its count. */
     static List<List<String>> tableRows(Map<String, Long> values) {
         return values.entrySet().stream()
-                .map(entry -> List.of(entry.getKey(), Plots.grouped(entry.getValue())))
+                .map(entry -> List.of(entry.getKey(), Plots.withCommas(entry.getValue())))
                 .toList();
     }
 
@@ -41,7 +41,7 @@ final class RunPages {
             sections.add(new Section(
                     "Throughput over time",
                     "Timing varies between runs. With --steps, everything else is reproducible.",
-                    Plots.curves("Throughput over time", "seconds", unit, rates),
+                    Plots.lineChart("Throughput over time", "seconds", unit, rates),
                     NO_HEADINGS,
                     NO_ROWS));
         }

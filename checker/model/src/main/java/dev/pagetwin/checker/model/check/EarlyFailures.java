@@ -13,7 +13,7 @@ import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.ReferenceBug;
-import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explain.RandomFailureShrinker;
 import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.report.FailureAdvice;
@@ -33,14 +33,14 @@ import java.util.function.Supplier;
  * {@link ReferenceBug}, which is a bug of pagetwin's reference implementation, and an {@link UnshrunkFailure}, whose
  * steps cannot be run again.
  */
-public final class ImplementationBugs {
+public final class EarlyFailures {
     /** The name that the file gives in place of a preset, since the failure has only its bounds. */
     private static final String PRESET = "machine";
 
-    private ImplementationBugs() {}
+    private EarlyFailures() {}
 
     /** Runs a check, and returns its results. If it throws one of the two exceptions, returns that failure instead. */
-    public static RunResult reportedBy(Supplier<RunResult> check, FailureWriter writer, RunContext context) {
+    public static RunResult runAndReport(Supplier<RunResult> check, FailureWriter writer, RunContext context) {
         try {
             try {
                 return check.get();
@@ -49,7 +49,7 @@ public final class ImplementationBugs {
                 return shrinkAndReport(bug, writer, context);
             }
         } catch (UnshrunkFailure failure) {
-            return unshrunk(failure, context);
+            return reportUnshrunk(failure, context);
         }
     }
 
@@ -59,13 +59,13 @@ public final class ImplementationBugs {
         RandomSearch.Found found =
                 new RandomSearch.Found(preset, bug.run().ops(), bug.run().failure());
         Counterexample cex = Watchdog.watch(
-                () -> new Hunt(context.seed(), context.stop()).design(Designs.reference(), Compare.STATE, found));
+                () -> new RandomFailureShrinker(context.seed(), context.stop()).shrink(Designs.reference(), Compare.STATE, found));
         TestResult result = writer.write(cex, Designs.reference(), Wrap.words("", String.valueOf(bug.getMessage())));
         return resultOf(result, cex);
     }
 
     /** Writes the file without running the implementation again, so there are no states to show. */
-    public static RunResult unshrunk(UnshrunkFailure failure, RunContext context) {
+    public static RunResult reportUnshrunk(UnshrunkFailure failure, RunContext context) {
         Run run = failure.run();
         String reason = String.valueOf(failure.getMessage());
         Counterexample cex = Counterexample.ofFailingRun(
@@ -84,9 +84,9 @@ public final class ImplementationBugs {
                 "The last of " + Phrases.count(run.ops().size(), "step") + ", which are not shrunk: "
                         + OpText.of(run.ops().get(run.ops().size() - 1)),
                 reason));
-        TestResult result = Failures.of(cex);
+        TestResult result = FailureResults.resultWithoutFile(cex);
         if (context.tryWrite(() -> CexFiles.write(file, cex))) {
-            lines.add(FailureAdvice.replay(cex, failure.design(), file));
+            lines.add(FailureAdvice.replayLine(cex, failure.design(), file));
             result = result.withCounterexample(file).withLocation(Locations.of(cex, file.toString()));
         } else {
             lines.add(Counterexamples.print(cex));

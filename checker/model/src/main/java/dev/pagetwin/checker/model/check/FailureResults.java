@@ -30,14 +30,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Turns failures into the {@link TestResult}s that the user sees, and writes the counterexample files of new failures.
  */
-public final class Failures {
+public final class FailureResults {
     /**
      * pagetwin appends cleanup steps to the steps of a user's file or test. This text ends a sentence that explains
      * them.
      */
-    static final String CLEANUP = "the cleanup, which finishes all calls, reads every page back and frees it.";
+    static final String CLEANUP_EXPLANATION = "the cleanup, which finishes all calls, reads every page back and frees it.";
 
-    private Failures() {}
+    private FailureResults() {}
 
     /**
      * A text that identifies a kind of failure, whichever step, page or swap slot shows it. A baseline lists known
@@ -60,14 +60,14 @@ public final class Failures {
      * @param failure the steps as the design ran them, which may include steps of the cleanup after the file's own
      *     steps
      */
-    static TestResult replayed(CexFile file, Counterexample failure, Divergence divergence, Design design) {
+    static TestResult resultOfReplay(CexFile file, Counterexample failure, Divergence divergence, Design design) {
         RecordedRun recording = RecordedRun.of(failure, design);
-        List<String> lines = new ArrayList<>(FailureAdvice.evidence(failure, recording, design));
+        List<String> lines = new ArrayList<>(FailureAdvice.placesToLookAt(failure, recording, design));
         lines.add("");
         lines.addAll(CexText.steps(failure, recording));
         int ownSteps = file.counterexample().allSteps().size();
         if (divergence.step() > ownSteps) {
-            lines.addAll(Wrap.words("", "The file's last step is " + ownSteps + ". The others are from " + CLEANUP));
+            lines.addAll(Wrap.words("", "The file's last step is " + ownSteps + ". The others are from " + CLEANUP_EXPLANATION));
         }
         lines.add("");
         lines.addAll(FailureAdvice.relatedFiles(failure, design));
@@ -79,13 +79,13 @@ public final class Failures {
     }
 
     /** The result of a counterexample that has no file yet. */
-    public static TestResult of(Counterexample cex) {
+    public static TestResult resultWithoutFile(Counterexample cex) {
         return ModelVerdicts.judge(new Diverged(cex.id(), FailureSentence.of(cex)))
                 .withSignature(signature(cex.divergence()));
     }
 
     /** Writes each counterexample to the output directory, under its id. */
-    public static FailureWriter writer(RunContext context) {
+    public static FailureWriter fileWriter(RunContext context) {
         return (cex, design, notes) -> write(cex, design, notes, context);
     }
 
@@ -102,7 +102,7 @@ public final class Failures {
         List<String> designNotes = design.failureNotes(cex.bounds(), cex.compare(), cex.ops());
         Path file = context.out().resolve(cex.id() + Counterexamples.EXTENSION);
 
-        List<String> lines = new ArrayList<>(FailureAdvice.evidence(cex, run, design));
+        List<String> lines = new ArrayList<>(FailureAdvice.placesToLookAt(cex, run, design));
         lines.add("");
         lines.addAll(CexText.steps(cex, run));
         String evidenceAndSteps = String.join("\n", lines) + "\n\n";
@@ -110,11 +110,11 @@ public final class Failures {
         List<String> notes = new ArrayList<>(designNotes);
         notes.addAll(origin);
         List<String> notesAndAdvice = new ArrayList<>(notes);
-        notesAndAdvice.addAll(FailureAdvice.lines(cex, design, file));
+        notesAndAdvice.addAll(FailureAdvice.nextStepLines(cex, design, file));
 
-        String replayCommand = ReplayCommands.replayCommand(
+        String replayCommand = ReplayCommands.forCexFile(
                 cex, design, file.toAbsolutePath().normalize().toString());
-        TestResult test = of(cex).withHtml(() -> CexPage.ofFailure(cex, run, design, replayCommand)
+        TestResult test = resultWithoutFile(cex).withHtml(() -> CexPage.ofFailure(cex, run, design, replayCommand)
                 .withAdvice(designNotes)
                 .html());
 
@@ -131,12 +131,12 @@ public final class Failures {
      * The states to show for a failure of a target that cannot be run again here, such as a real kernel. They come from
      * a run of the reference implementation, and the divergence comes from the file.
      */
-    public static RecordedRun recorded(Counterexample cex) {
+    public static RecordedRun recordOnReference(Counterexample cex) {
         return RecordedRun.of(cex, Designs.reference()).withDivergence(cex.divergence());
     }
 
     /** The link to a counterexample's HTML report, if there is a counterexample. */
-    public static List<RunPage.Found> link(@Nullable Counterexample cex) {
+    public static List<RunPage.Found> linksToPage(@Nullable Counterexample cex) {
         return cex == null ? List.of() : List.of(CexPage.link(cex));
     }
 }

@@ -21,11 +21,11 @@ import java.util.Set;
 
 /**
  * Proves by exhaustive search that no shorter run on the same machine has the failure of a counterexample. The caller
- * explores the {@link #question}, and passes the result to {@link #proven}.
+ * explores the {@link #searchForShorterRun}, and passes the result to {@link #shortestCounterexample}.
  *
  * <p>If the counterexample has no race, only runs without one are searched.
  */
-public final class Proof {
+public final class ShortestRunProof {
     private final Counterexample cex;
     private final Design design;
 
@@ -38,7 +38,7 @@ public final class Proof {
      * @param design the implementation that the counterexample runs on
      * @throws IllegalArgumentException if the counterexample does not compare states
      */
-    public Proof(Counterexample cex, Design design) {
+    public ShortestRunProof(Counterexample cex, Design design) {
         if (cex.compare() == Compare.RESULTS) {
             throw new IllegalArgumentException("only a counterexample that compares states can be proven shortest");
         }
@@ -56,18 +56,18 @@ public final class Proof {
     }
 
     /** The search for a shorter run with the same failure. Unnecessary for a one-step counterexample. */
-    public Question question(boolean symmetry) {
+    public Question searchForShorterRun(boolean symmetry) {
         int maxSteps = Math.max(1, cex.steps().size() - 1);
         // A race can stand for a step of its own, and would make the run shorter but no simpler.
         boolean races = cex.ops().stream().anyMatch(Raced.class::isInstance);
-        return Question.all(races ? preset() : preset().withoutRaces(), design, symmetry)
+        return Question.all(races ? presetToSearch() : presetToSearch().withoutRaces(), design, symmetry)
                 .comparing(cex.compare())
                 .onlyMatching(identity::matches)
                 .within(maxSteps);
     }
 
     /** The counterexample's preset if it matches the steps and bounds; otherwise all operations within the bounds. */
-    private Preset preset() {
+    private Preset presetToSearch() {
         Preset named = Presets.named(cex.preset());
         if (named != null && named.bounds().equals(cex.bounds())) {
             Set<Op> alphabet = new HashSet<>();
@@ -82,9 +82,9 @@ public final class Proof {
     /**
      * The counterexample, or a shorter one if found, marked as proven shortest.
      *
-     * @param answer the result of exploring {@link #question}; must not have hit a resource limit
+     * @param answer the result of exploring {@link #searchForShorterRun}; must not have hit a resource limit
      */
-    public Counterexample proven(ExplorationResult answer) {
+    public Counterexample shortestCounterexample(ExplorationResult answer) {
         List<Op> shorter = answer.failing();
         Integer from = cex.minimal().from();
         int steps = cex.steps().size();
@@ -92,6 +92,6 @@ public final class Proof {
             return cex.withMinimal(new Minimal(steps, from, Minimal.Claim.SHORTEST));
         }
         Minimal minimal = new Minimal(shorter.size(), from == null ? steps : from, Minimal.Claim.SHORTEST);
-        return cex.withRun(ExhaustiveTraceSimplifier.plain(preset(), design, cex.compare(), shorter, identity.broken()), minimal);
+        return cex.withRun(ExhaustiveTraceSimplifier.simplifyKeepingLength(presetToSearch(), design, cex.compare(), shorter, identity.broken()), minimal);
     }
 }

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.model.report.Lane.Attribute;
-import dev.pagetwin.checker.model.report.Lane.Change;
+import dev.pagetwin.checker.model.report.ObjectTimeline.Attribute;
+import dev.pagetwin.checker.model.report.ObjectTimeline.Change;
 import dev.pagetwin.spec.state.SlotId;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,23 +17,23 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds a timeline, or {@link Lane}, for each object that changes during a recorded run. It describes the state after
- * each step in words (see {@link Cells}), and notes each step that changes an object's description.
+ * Builds a timeline, or {@link ObjectTimeline}, for each object that changes during a recorded run. It describes the state after
+ * each step in words (see {@link ObjectDescriptions}), and notes each step that changes an object's description.
  * As text, the timeline of a swap slot may read:
  *
  * <pre>
  * s0  3: in-use   9: free
  * </pre>
  */
-public final class Lanes {
+public final class ObjectTimelines {
 
     /** The text report shows at most this many timelines. */
-    private static final int LANES_IN_TEXT = 24;
+    private static final int MAX_TIMELINES_IN_TEXT = 24;
 
     /** The recorded states, one after each step. A "frame" here is such a state, and not a page frame. */
-    private final List<RecordedRun.Frame> frames;
+    private final List<RecordedRun.StepSnapshot> snapshots;
 
-    private final List<Lane> lanes = new ArrayList<>();
+    private final List<ObjectTimeline> timelines = new ArrayList<>();
 
     /**
      * The attributes of one object in one state.
@@ -56,19 +56,19 @@ public final class Lanes {
         }
     }
 
-    private Lanes(RecordedRun recording) {
-        this.frames = recording.frames();
+    private ObjectTimelines(RecordedRun recording) {
+        this.snapshots = recording.snapshots();
     }
 
     /** The timelines of all objects that changed. Reference counts are included only on a mismatch. */
-    public static List<Lane> of(RecordedRun recording) {
-        Lanes lanes = new Lanes(recording);
-        lanes.addLanes(frame -> describeBothSides(frame, Cells::of), /* onlyIfSidesDiffer= */ false);
-        lanes.addLanes(Lanes::savedTags, /* onlyIfSidesDiffer= */ false);
-        lanes.addLanes(Lanes::contpteBlocks, /* onlyIfSidesDiffer= */ false);
-        lanes.lanes.addAll(ContpteLanes.flushes(recording));
-        lanes.addLanes(frame -> describeBothSides(frame, Cells::counters), /* onlyIfSidesDiffer= */ true);
-        return List.copyOf(lanes.lanes);
+    public static List<ObjectTimeline> ofChangedObjects(RecordedRun recording) {
+        ObjectTimelines lanes = new ObjectTimelines(recording);
+        lanes.addTimelines(frame -> describeBothSides(frame, ObjectDescriptions::describeObjects), /* onlyIfSidesDiffer= */ false);
+        lanes.addTimelines(ObjectTimelines::savedTags, /* onlyIfSidesDiffer= */ false);
+        lanes.addTimelines(ObjectTimelines::contpteBlocks, /* onlyIfSidesDiffer= */ false);
+        lanes.timelines.addAll(ContpteTimelines.flushTimeline(recording));
+        lanes.addTimelines(frame -> describeBothSides(frame, ObjectDescriptions::describeCounters), /* onlyIfSidesDiffer= */ true);
+        return List.copyOf(lanes.timelines);
     }
 
     /**
@@ -81,13 +81,13 @@ public final class Lanes {
      *   <li>timelines with a late change.
      * </ol>
      */
-    public static List<Lane> mostRelevant(List<Lane> lanes, Focus focus, int limit) {
+    public static List<ObjectTimeline> mostRelevant(List<ObjectTimeline> lanes, ReportFocus focus, int limit) {
         // False sorts before true.
-        Comparator<Lane> mostRelevantFirst = Comparator.comparing((Lane lane) -> !focus.isAbout(lane.symbols()))
-                .thenComparing(lane -> !lane.differs())
+        Comparator<ObjectTimeline> mostRelevantFirst = Comparator.comparing((ObjectTimeline lane) -> !focus.isAbout(lane.symbols()))
+                .thenComparing(lane -> !lane.sidesEverDiffer())
                 .thenComparing(lane -> !lane.kind().isSummary())
                 .thenComparingInt(lane -> -lane.lastChangedAt());
-        Set<Lane> kept = lanes.stream().sorted(mostRelevantFirst).limit(limit).collect(Collectors.toSet());
+        Set<ObjectTimeline> kept = lanes.stream().sorted(mostRelevantFirst).limit(limit).collect(Collectors.toSet());
         return lanes.stream().filter(kept::contains).toList();
     }
 
@@ -105,15 +105,15 @@ public final class Lanes {
 
     /** The changes in the steps that matter, as lines of at most {@value Wrap#WIDTH} characters. */
     static List<String> lines(RecordedRun recording) {
-        List<Lane> changed = of(recording);
+        List<ObjectTimeline> changed = ofChangedObjects(recording);
         // The focus is the part of a long run that the report shows. Keep only the changes in its steps.
-        List<Lane> inFocus = changed.stream()
-                .flatMap(lane -> lane.during(recording.focus().steps()).stream())
+        List<ObjectTimeline> inFocus = changed.stream()
+                .flatMap(lane -> lane.restrictedToSteps(recording.focus().steps()).stream())
                 .toList();
-        List<Lane> lanes = mostRelevant(inFocus, recording.focus(), LANES_IN_TEXT);
+        List<ObjectTimeline> lanes = mostRelevant(inFocus, recording.focus(), MAX_TIMELINES_IN_TEXT);
         int width = lanes.stream().mapToInt(lane -> lane.name().length()).max().orElse(0);
         List<String> lines = new ArrayList<>();
-        for (Lane lane : lanes) {
+        for (ObjectTimeline lane : lanes) {
             String prefix = "  " + lane.name() + " ".repeat(width - lane.name().length()) + "  ";
             List<String> changes = lane.changes().stream()
                     .map(change -> change.step() + ": " + change.text())
@@ -133,12 +133,12 @@ public final class Lanes {
      * @param view describes some kinds of objects in a state
      * @param onlyIfSidesDiffer whether to leave out the objects on which specification and implementation always agree
      */
-    private void addLanes(Function<RecordedRun.Frame, Map<LaneKind.Key, BothSides>> view, boolean onlyIfSidesDiffer) {
-        Map<LaneKind.Key, BothSides> latest = view.apply(frames.get(0));
-        Map<LaneKind.Key, List<Change>> changesByObject = new LinkedHashMap<>();
+    private void addTimelines(Function<RecordedRun.StepSnapshot, Map<TimelineKind.Key, BothSides>> view, boolean onlyIfSidesDiffer) {
+        Map<TimelineKind.Key, BothSides> latest = view.apply(snapshots.get(0));
+        Map<TimelineKind.Key, List<Change>> changesByObject = new LinkedHashMap<>();
         latest.keySet().forEach(object -> changesByObject.put(object, new ArrayList<>()));
-        Set<LaneKind.Key> everDiffering = new HashSet<>();
-        for (RecordedRun.Frame frame : frames.subList(1, frames.size())) {
+        Set<TimelineKind.Key> everDiffering = new HashSet<>();
+        for (RecordedRun.StepSnapshot frame : snapshots.subList(1, snapshots.size())) {
             view.apply(frame).forEach((object, now) -> {
                 BothSides before = latest.getOrDefault(object, now);
                 // The first test is only a cheap shortcut for the second.
@@ -156,40 +156,40 @@ public final class Lanes {
         }
         changesByObject.forEach((object, changes) -> {
             if (!changes.isEmpty() && (!onlyIfSidesDiffer || everDiffering.contains(object))) {
-                lanes.add(new Lane(object.kind(), object.name(), object.symbols(), List.copyOf(changes)));
+                timelines.add(new ObjectTimeline(object.kind(), object.name(), object.symbols(), List.copyOf(changes)));
             }
         });
     }
 
-    private static Map<LaneKind.Key, BothSides> describeBothSides(
-            RecordedRun.Frame frame, Function<RecordedRun.Side, Map<LaneKind.Key, List<String>>> view) {
+    private static Map<TimelineKind.Key, BothSides> describeBothSides(
+            RecordedRun.StepSnapshot frame, Function<RecordedRun.Side, Map<TimelineKind.Key, List<String>>> view) {
         RecordedRun.Side implSide = frame.impl();
-        Map<LaneKind.Key, List<String>> spec = view.apply(frame.spec());
+        Map<TimelineKind.Key, List<String>> spec = view.apply(frame.spec());
         // The implementation's side is not described if it is unreadable, or the same object as the specification's.
-        Map<LaneKind.Key, List<String>> impl =
+        Map<TimelineKind.Key, List<String>> impl =
                 implSide == null || implSide == frame.spec() ? Map.of() : view.apply(implSide);
-        Map<LaneKind.Key, BothSides> objects = new LinkedHashMap<>();
+        Map<TimelineKind.Key, BothSides> objects = new LinkedHashMap<>();
         spec.forEach((lane, attributes) -> objects.put(lane, new BothSides(attributes, impl.get(lane))));
         return objects;
     }
 
     /** The tags that the implementation has saved for each swap slot. The specification has no such buffers. */
-    private static Map<LaneKind.Key, BothSides> savedTags(RecordedRun.Frame frame) {
-        Map<LaneKind.Key, BothSides> objects = new LinkedHashMap<>();
+    private static Map<TimelineKind.Key, BothSides> savedTags(RecordedRun.StepSnapshot frame) {
+        Map<TimelineKind.Key, BothSides> objects = new LinkedHashMap<>();
         List<String> savedTags = frame.implOnly().savedTags();
         for (int slot = 0; slot < savedTags.size(); slot++) {
             SlotId id = frame.spec().machine().bounds().slotIds().get(slot);
             String tags = savedTags.get(slot);
             objects.put(
-                    LaneKind.SAVED_TAGS.named(id + " tag buffer", id),
+                    TimelineKind.SAVED_TAGS.key(id + " tag buffer", id),
                     new BothSides(List.of(tags.isEmpty() ? "none" : "present, tags " + tags), /* impl= */ null));
         }
         return objects;
     }
 
-    private static Map<LaneKind.Key, BothSides> contpteBlocks(RecordedRun.Frame frame) {
-        Map<LaneKind.Key, BothSides> objects = new LinkedHashMap<>();
-        ContpteLanes.blocks(frame)
+    private static Map<TimelineKind.Key, BothSides> contpteBlocks(RecordedRun.StepSnapshot frame) {
+        Map<TimelineKind.Key, BothSides> objects = new LinkedHashMap<>();
+        ContpteTimelines.describeBlocks(frame)
                 .forEach((block, bits) -> objects.put(block, new BothSides(List.of(bits), /* impl= */ null)));
         return objects;
     }

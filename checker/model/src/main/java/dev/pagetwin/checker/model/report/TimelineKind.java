@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** The type of object that a timeline follows. */
-public enum LaneKind {
+public enum TimelineKind {
     MM("process"),
     CALL("in progress"),
     PTE("PTE"),
@@ -20,12 +20,12 @@ public enum LaneKind {
     LEAKED_TAGS("leaked tag storage"),
     COUNTER("counter");
 
-    /** Identifies one object. The components are those of its {@link Lane}. */
-    record Key(LaneKind kind, String name, List<String> symbols) {}
+    /** Identifies one object. The components are those of its {@link ObjectTimeline}. */
+    record Key(TimelineKind kind, String name, List<String> symbols) {}
 
     private final String words;
 
-    LaneKind(String words) {
+    TimelineKind(String words) {
         this.words = words;
     }
 
@@ -35,7 +35,7 @@ public enum LaneKind {
     }
 
     /** The key of an object of this type, whose name has these ids. */
-    Key named(String name, Id... ids) {
+    Key key(String name, Id... ids) {
         return new Key(this, name, Stream.of(ids).map(Id::symbol).toList());
     }
 

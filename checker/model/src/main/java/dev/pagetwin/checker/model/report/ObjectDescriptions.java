@@ -28,7 +28,7 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes one state in words, for the timelines that {@link Lanes} builds. A timeline, or <em>lane</em>, shows how
+ * Describes one state in words, for the timelines that {@link ObjectTimelines} builds. A timeline, or <em>lane</em>, shows how
  * one object changes from step to step, and a <em>cell</em> is its description in one state. Each object (a process, an
  * address, a page frame, a swap slot and so on) gets a list of attributes, such as
  * {@code ["VMA rw mte", "-> p0 rw tagged", "not pinned"]} for an address. An object's key comes from
@@ -38,17 +38,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The specification's record of what user space has stored is left out.
  */
-final class Cells {
-    private final Map<LaneKind.Key, List<String>> attributesByObject = new LinkedHashMap<>();
+final class ObjectDescriptions {
+    private final Map<TimelineKind.Key, List<String>> attributesByObject = new LinkedHashMap<>();
 
-    private Cells() {}
+    private ObjectDescriptions() {}
 
     /**
      * The attributes of each object in the state of one side, specification or implementation. All states with the same
      * bounds have the same keys, in the same order.
      */
-    static Map<LaneKind.Key, List<String>> of(RecordedRun.Side side) {
-        Cells cells = new Cells();
+    static Map<TimelineKind.Key, List<String>> describeObjects(RecordedRun.Side side) {
+        ObjectDescriptions cells = new ObjectDescriptions();
         Machine m = side.machine();
         m.bounds().mmIds().forEach(mm -> cells.addProcess(m, mm));
         m.pages().forEach((pfn, page) -> cells.addPage(m, pfn, page));
@@ -63,8 +63,8 @@ final class Cells {
      * The reference counts by name. The counts follow from the rest of the state, so reports show them only if the two
      * sides disagree.
      */
-    static Map<LaneKind.Key, List<String>> counters(RecordedRun.Side side) {
-        Cells cells = new Cells();
+    static Map<TimelineKind.Key, List<String>> describeCounters(RecordedRun.Side side) {
+        ObjectDescriptions cells = new ObjectDescriptions();
         Accounting accounting = side.accounting();
         accounting.references().forEach((pfn, count) -> cells.addCounter(pfn, "refcount", count));
         accounting.mappings().forEach((pfn, count) -> cells.addCounter(pfn, "mapcount", count));
@@ -72,21 +72,21 @@ final class Cells {
         return cells.attributesByObject;
     }
 
-    private void put(LaneKind.Key object, String... attributes) {
+    private void put(TimelineKind.Key object, String... attributes) {
         attributesByObject.put(object, List.of(attributes));
     }
 
     private void addCounter(Id id, String counter, int count) {
-        put(LaneKind.COUNTER.named(id + " " + counter, id), String.valueOf(count));
+        put(TimelineKind.COUNTER.key(id + " " + counter, id), String.valueOf(count));
     }
 
     /** Adds a process, its call in progress, and each of its addresses. The process need not exist in this state. */
     private void addProcess(Machine m, MmId id) {
         Mm mm = m.mms().get(id);
-        put(LaneKind.MM.named(id.symbol()), mm == null ? "does not exist" : "exists");
-        put(LaneKind.CALL.named(id + " call"), mm == null ? "none" : ValueText.text(mm.call()));
+        put(TimelineKind.MM.key(id.symbol()), mm == null ? "does not exist" : "exists");
+        put(TimelineKind.CALL.key(id + " call"), mm == null ? "none" : ValueText.text(mm.call()));
         for (Va va : m.bounds().vaIds()) {
-            LaneKind.Key address = LaneKind.PTE.named(id + " " + va, va);
+            TimelineKind.Key address = TimelineKind.PTE.key(id + " " + va, va);
             if (mm == null) {
                 // A process that does not exist has no VMA, no PTE and no pin.
                 put(address, vmaText(null), pteText(null), pinText(null));
@@ -106,7 +106,7 @@ final class Cells {
         Folio folio = m.folios().get(pfn);
         SlotId slot = folio == null ? null : folio.slot();
         put(
-                LaneKind.PAGE.named(pfn.symbol(), pfn),
+                TimelineKind.PAGE.key(pfn.symbol(), pfn),
                 allocationText(m, pfn),
                 page.exclusive() ? "exclusive" : "not exclusive",
                 "data " + Integer.toHexString(page.data()),
@@ -124,14 +124,14 @@ final class Cells {
         m.slots().forEach((id, slot) -> {
             // The content is the slot's data and saved tags, in the form of a page.
             String content = slotContentText(ReportedMachine.content(m, id));
-            put(LaneKind.SLOT.named(id.symbol(), id), ValueText.text(slot.state()), content);
+            put(TimelineKind.SLOT.key(id.symbol(), id), ValueText.text(slot.state()), content);
         });
     }
 
     private void addSharedFile(Machine m) {
         for (Offset offset : m.bounds().offsetIds()) {
             FileEntry entry = m.file().entries().get(offset);
-            put(LaneKind.OFFSET.named(offset.symbol(), offset), fileEntryText(entry));
+            put(TimelineKind.OFFSET.key(offset.symbol(), offset), fileEntryText(entry));
         }
     }
 
@@ -139,7 +139,7 @@ final class Cells {
         m.devices().forEach((id, device) -> {
             // A machine's only swap device needs no number.
             String number = m.bounds().devices() == 1 ? "" : " " + id;
-            put(LaneKind.DEVICE.named("swap device" + number), ValueText.text(device));
+            put(TimelineKind.DEVICE.key("swap device" + number), ValueText.text(device));
         });
     }
 
@@ -148,9 +148,9 @@ final class Cells {
         // The users of a block of tag storage are the pages whose tags it holds.
         accounting.storageUsers().forEach((block, users) -> {
             String use = users == 0 ? "holds no tags" : "holds the tags of " + Phrases.count(users, "page");
-            put(LaneKind.TAG_BLOCK.named(block + " tag block", block), use);
+            put(TimelineKind.TAG_BLOCK.key(block + " tag block", block), use);
         });
-        put(LaneKind.LEAKED_TAGS.named("leaked tag storage"), ValueText.text(accounting.leakedTags()));
+        put(TimelineKind.LEAKED_TAGS.key("leaked tag storage"), ValueText.text(accounting.leakedTags()));
     }
 
     private static String vmaText(@Nullable Vma vma) {

@@ -13,20 +13,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Supplies {@link Lanes} with two things that matter for contpte and that the specification's state lacks: the
+ * Supplies {@link ObjectTimelines} with two things that matter for contpte and that the specification's state lacks: the
  * {@code PTE_CONT} bits of each block of PTEs, and the TLB flushes of each step. Both come from the implementation.
  */
-final class ContpteLanes {
+final class ContpteTimelines {
 
     /** A longer list of addresses is cut short. */
     private static final int MAX_NAMED = 4;
 
-    private ContpteLanes() {}
+    private ContpteTimelines() {}
 
     /** Says for each block which of its PTEs have {@code PTE_CONT}. */
-    static Map<LaneKind.Key, String> blocks(RecordedRun.Frame frame) {
+    static Map<TimelineKind.Key, String> describeBlocks(RecordedRun.StepSnapshot frame) {
         Bounds bounds = frame.spec().machine().bounds();
-        Map<LaneKind.Key, String> blocks = new LinkedHashMap<>();
+        Map<TimelineKind.Key, String> blocks = new LinkedHashMap<>();
         if (bounds.cont() <= 1) {
             return blocks;
         }
@@ -36,18 +36,18 @@ final class ContpteLanes {
                 Va start = block.get(0);
                 Va end = block.get(block.size() - 1);
                 blocks.put(
-                        LaneKind.CONTPTE.named(range(mm, start, end) + " contpte", start, end),
+                        TimelineKind.CONTPTE.key(range(mm, start, end) + " contpte", start, end),
                         describeContBits(frame, mm, block));
             }
         }
         return blocks;
     }
 
-    private static String describeContBits(RecordedRun.Frame frame, MmId mm, List<Va> block) {
+    private static String describeContBits(RecordedRun.StepSnapshot frame, MmId mm, List<Va> block) {
         List<String> with = new ArrayList<>();
         List<String> without = new ArrayList<>();
         for (Va va : block) {
-            long pte = frame.implOnly().words().getOrDefault(mm + " " + va, PteCodec.NONE);
+            long pte = frame.implOnly().rawPtes().getOrDefault(mm + " " + va, PteCodec.NONE);
             (PteCodec.isCont(pte) ? with : without).add(va.symbol());
         }
         if (with.isEmpty()) {
@@ -62,28 +62,28 @@ final class ContpteLanes {
     }
 
     /** The timeline of the flushes by core mm and the design; none on a machine without contpte. */
-    static List<Lane> flushes(RecordedRun recording) {
-        Bounds bounds = recording.frames().get(0).spec().machine().bounds();
+    static List<ObjectTimeline> flushTimeline(RecordedRun recording) {
+        Bounds bounds = recording.snapshots().get(0).spec().machine().bounds();
         if (bounds.cont() <= 1) {
             return List.of();
         }
-        List<Lane.Change> changes = new ArrayList<>();
+        List<ObjectTimeline.Change> changes = new ArrayList<>();
         for (int step = recording.firstStep() + 1; step <= recording.lastStep(); step++) {
             List<String> ranges = new ArrayList<>();
-            for (HardwareEvent event : recording.after(step).events()) {
+            for (HardwareEvent event : recording.snapshotAfter(step).events()) {
                 if (event instanceof HardwareEvent.Flushed flush) {
                     ranges.add(range(flush.mm(), flush.first(), flush.last())
                             + (flush.agents().contains(Agent.OTHER_CPU) ? "" : " on this CPU"));
                 }
             }
             if (!ranges.isEmpty()) {
-                changes.add(new Lane.Change(
+                changes.add(new ObjectTimeline.Change(
                         step,
-                        List.of(new Lane.Attribute("no flush", null)),
-                        List.of(new Lane.Attribute("flush " + Phrases.first(MAX_NAMED, ranges), null))));
+                        List.of(new ObjectTimeline.Attribute("no flush", null)),
+                        List.of(new ObjectTimeline.Attribute("flush " + Phrases.first(MAX_NAMED, ranges), null))));
             }
         }
-        return changes.isEmpty() ? List.of() : List.of(new Lane(LaneKind.TLB, "TLB", List.of(), changes));
+        return changes.isEmpty() ? List.of() : List.of(new ObjectTimeline(TimelineKind.TLB, "TLB", List.of(), changes));
     }
 
     /** A range of addresses, such as {@code A v0-v3}. */

@@ -4,4 +4,4 @@ import dev.pagetwin.checker.model.bug.input.DesignName;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
 
 /** A cluster, and the name under which its workers load the design. */
-public record Remote(SearchCluster cluster, DesignName design) {}
+public record ClusterAndDesignName(SearchCluster cluster, DesignName design) {}

@@ -32,11 +32,11 @@ import java.util.stream.IntStream;
  * The part of a failing run that a report shows. A run may have thousands of steps and pages, of which only a few have
  * to do with the failure.
  *
- * @param ids the symbols of the objects that the failure is about: virtual pages ({@code v0}), page frames
+ * @param suspectSymbols the symbols of the objects that the failure is about: virtual pages ({@code v0}), page frames
  *     ({@code p0}), swap slots ({@code s0}) and file offsets ({@code o0})
  * @param steps the numbers of the steps to show, in order
  */
-public record Focus(List<String> ids, List<Integer> steps) {
+public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
     /** A run of up to this many steps is shown whole. */
     private static final int SHORT_RUN = 40;
 
@@ -54,8 +54,8 @@ public record Focus(List<String> ids, List<Integer> steps) {
     private static final Pattern NUMBER = Pattern.compile("\\b[0-9]+\\b");
 
     /** All steps of a run. */
-    static Focus whole(int steps) {
-        return new Focus(
+    static ReportFocus ofAllSteps(int steps) {
+        return new ReportFocus(
                 /* ids= */ List.of(), IntStream.rangeClosed(1, steps).boxed().toList());
     }
 
@@ -63,15 +63,15 @@ public record Focus(List<String> ids, List<Integer> steps) {
      * Chooses the objects from the failure's differences and, in a long run, from its last step. A short run is shown
      * whole. For a long run, keeps the last few steps, and for each chosen object the last few steps that touch it.
      */
-    static Focus of(Bounds bounds, Design design, List<Op> ops, Divergence failure) {
+    static ReportFocus ofFailure(Bounds bounds, Design design, List<Op> ops, Divergence failure) {
         Set<String> suspects = new LinkedHashSet<>();
         for (Difference difference : failure.differences()) {
             suspects.addAll(difference.symbols());
             suspects.addAll(idsInKeys(difference.impl(), bounds));
         }
         if (ops.size() <= SHORT_RUN) {
-            return new Focus(
-                    suspects.stream().limit(MAX_IDS).toList(), whole(ops.size()).steps());
+            return new ReportFocus(
+                    suspects.stream().limit(MAX_IDS).toList(), ofAllSteps(ops.size()).steps());
         }
         List<Set<String>> idsByStep = idsByStep(bounds, design, ops);
         suspects.addAll(idsByStep.get(ops.size() - 1));
@@ -84,7 +84,7 @@ public record Focus(List<String> ids, List<Integer> steps) {
                     .limit(STEPS_PER_ID)
                     .forEach(steps::add);
         }
-        return new Focus(ids, List.copyOf(steps));
+        return new ReportFocus(ids, List.copyOf(steps));
     }
 
     /**
@@ -146,11 +146,11 @@ public record Focus(List<String> ids, List<Integer> steps) {
     boolean isAboutField(FieldChange change) {
         return NUMBER.matcher(change.text())
                 .results()
-                .anyMatch(number -> ids.contains("s" + number.group()) || ids.contains("v" + number.group()));
+                .anyMatch(number -> suspectSymbols.contains("s" + number.group()) || suspectSymbols.contains("v" + number.group()));
     }
 
     /** Whether any of these symbols names an object that the failure is about. */
     public boolean isAbout(Collection<String> symbols) {
-        return symbols.stream().anyMatch(ids::contains);
+        return symbols.stream().anyMatch(suspectSymbols::contains);
     }
 }

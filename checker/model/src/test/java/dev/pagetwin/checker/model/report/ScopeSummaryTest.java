@@ -2,21 +2,21 @@ package dev.pagetwin.checker.model.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.model.report.Scope.Heading;
+import dev.pagetwin.checker.model.report.ScopeSummary.Heading;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class ScopeTest {
-    private static Scope withGaps(int count) {
+class ScopeSummaryTest {
+    private static ScopeSummary withGaps(int count) {
         List<String> gaps =
                 IntStream.range(0, count).mapToObj(number -> "gap " + number).toList();
-        return new Scope("a design").add(Heading.NOT_TESTED, gaps);
+        return new ScopeSummary("a design").add(Heading.NOT_TESTED, gaps);
     }
 
     @Test
     void allThatFitsIsShown() {
-        assertThat(withGaps(7).linesAbove("fine", 1, "--verbose"))
+        assertThat(withGaps(7).linesAboveVerdict("fine", 1, "--verbose"))
                 .hasSize(8)
                 .startsWith("tested      a design", "not tested  gap 0")
                 .endsWith("            gap 6");
@@ -24,14 +24,14 @@ class ScopeTest {
 
     @Test
     void whatDoesNotFitAboveALongVerdictIsCounted() {
-        assertThat(withGaps(7).linesAbove("fine ".repeat(20), 1, "--verbose"))
+        assertThat(withGaps(7).linesAboveVerdict("fine ".repeat(20), 1, "--verbose"))
                 .hasSize(7)
                 .endsWith("            gap 4", "not shown   2 more items; see --verbose");
     }
 
     @Test
     void whatNeedsReviewIsShownBeforeAnyGap() {
-        assertThat(withGaps(9).add(Heading.REVIEW, List.of("a hook")).linesAbove("fine", 1, "--verbose"))
+        assertThat(withGaps(9).add(Heading.REVIEW, List.of("a hook")).linesAboveVerdict("fine", 1, "--verbose"))
                 .startsWith("tested      a design", "review      a hook", "not tested  gap 0");
     }
 
@@ -39,7 +39,7 @@ class ScopeTest {
     void aNoteGivesWayToAGap() {
         assertThat(withGaps(6)
                         .add(Heading.NOTE, List.of("first note", "second note"))
-                        .linesAbove("fine", 1, "--verbose"))
+                        .linesAboveVerdict("fine", 1, "--verbose"))
                 .endsWith("            gap 5", "not shown   2 more items; see --verbose");
     }
 }

@@ -16,7 +16,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.report.FailureSentence;
 import dev.pagetwin.checker.model.report.Locations;
-import dev.pagetwin.checker.model.report.Replayed;
+import dev.pagetwin.checker.model.report.ReplaySummary;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -49,9 +49,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link Agreed} or {@link Inapplicable}, and {@link ModelVerdicts#judge} turns that record into a pass, a failure or a
  * skip.
  */
-public final class Replays {
+public final class CexFileReplayer {
     /** The user's design, a scheme for managing memory tags; null to run each file on the design that it names. */
-    private final @Nullable Design target;
+    private final @Nullable Design userDesign;
 
     /** What is compared after each step on the target. */
     private final Compare compare;
@@ -65,23 +65,23 @@ public final class Replays {
     /** See {@link #notReproduced()}. */
     private final List<TestResult> notReproduced = new ArrayList<>();
 
-    /** See {@link #unreadable()}. */
-    private final List<String> unreadable = new ArrayList<>();
+    /** See {@link #readErrors()}. */
+    private final List<String> readErrors = new ArrayList<>();
 
     /** The counterexamples that {@link #replayOnDesign} has run. {@link #showDesignOutput} runs them again. */
-    private final List<Counterexample> ranOnTarget = new ArrayList<>();
+    private final List<Counterexample> replayedCounterexamples = new ArrayList<>();
 
     /** The ids of the seeded bugs that have failed as recorded. */
-    private final Set<String> reproduced = new HashSet<>();
+    private final Set<String> reproducedBugIds = new HashSet<>();
 
-    public Replays(@Nullable Design target, Compare compare) {
-        this.target = target;
+    public CexFileReplayer(@Nullable Design target, Compare compare) {
+        this.userDesign = target;
         this.compare = compare;
     }
 
     /** Replays every file, even if some cannot be read. */
-    static Replays of(List<Path> files, @Nullable Design target, Compare compare, RunContext context) {
-        Replays replays = new Replays(target, compare);
+    static CexFileReplayer replayAll(List<Path> files, @Nullable Design target, Compare compare, RunContext context) {
+        CexFileReplayer replays = new CexFileReplayer(target, compare);
         for (Path file : files) {
             if (context.stop().shouldStop()) {
                 break;
@@ -108,14 +108,14 @@ public final class Replays {
                         new Inapplicable(input.name(), "a program of system calls needs pagetwin linux replay"));
             }
             CexFile file = input.steps();
-            Design given = target;
+            Design given = userDesign;
             return given == null ? replayOnItsOwnDesign(file) : replayOnDesign(file, given, compare);
         } catch (BadInput e) {
-            unreadable.addAll(e.lines());
+            readErrors.addAll(e.lines());
             // The location makes the report point at the file.
             return ModelVerdicts.judge(
                             new UnusableFile(path.toString(), e.lines().get(0)))
-                    .withLocation(Locations.stale(path.toString()));
+                    .withLocation(Locations.ofStaleFile(path.toString()));
         }
     }
 
@@ -126,9 +126,9 @@ public final class Replays {
     private TestResult replayOnItsOwnDesign(CexFile file) {
         Counterexample cex = file.counterexample();
         // Look up the design by its name in the file. The result is null if the name is unknown.
-        Design design = DesignTarget.designOf(cex, /* given= */ null);
+        Design design = DesignTarget.designToRun(cex, /* given= */ null);
         if (design == null) {
-            throw new BadInput(file.name() + ": " + DesignTarget.unknown(cex));
+            throw new BadInput(file.name() + ": " + DesignTarget.unknownDesignMessage(cex));
         }
         String bug = cex.bug();
         try {
@@ -157,7 +157,7 @@ public final class Replays {
                 bug.run(),
                 unshrunk,
                 cex.source());
-        return Failures.replayed(file, failure, bug.run().failure(), reference);
+        return FailureResults.resultOfReplay(file, failure, bug.run().failure(), reference);
     }
 
     /**
@@ -176,11 +176,11 @@ public final class Replays {
         if (!problems.isEmpty() && !verifier.reproduces(cex, design, Designs.reference())) {
             TestResult result = ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ false, message))
                     .withSignature(cex.id() + ": " + message)
-                    .withLocation(Locations.stale(file.name()));
+                    .withLocation(Locations.ofStaleFile(file.name()));
             notReproduced.add(result);
             return result;
         }
-        reproduced.add(bug);
+        reproducedBugIds.add(bug);
         String outdated = problems.isEmpty() ? "" : ". The file is out of date: " + message;
         return ModelVerdicts.judge(
                 new RecordedFailure(file.name(), /* reproduces= */ true, FailureSentence.of(cex) + outdated));
@@ -201,19 +201,19 @@ public final class Replays {
         // and "failure" is the counterexample as it has run on this design.
         Divergence divergence = result.divergence();
         Counterexample failure = result.failure();
-        ranOnTarget.add(failure == null ? file.counterexample() : failure);
+        replayedCounterexamples.add(failure == null ? file.counterexample() : failure);
         return divergence == null || failure == null
                 ? ModelVerdicts.judge(new Agreed(file.name()))
-                : Failures.replayed(file, failure, divergence, design);
+                : FailureResults.resultOfReplay(file, failure, divergence, design);
     }
 
     /** Runs the files' steps on the target again, and passes the design's own debug output on to standard error. */
     void showDesignOutput() {
-        Design design = target;
+        Design design = userDesign;
         if (design == null) {
             return;
         }
-        for (Counterexample cex : ranOnTarget) {
+        for (Counterexample cex : replayedCounterexamples) {
             // Use the file's machine, but with the design's own "profile": its settings for saving and zeroing tags.
             Bounds bounds = cex.bounds().withProfile(design.profile(cex.bounds().profile()));
             Run.showOutput(bounds, design, compare, cex.allOps());
@@ -230,12 +230,12 @@ public final class Replays {
     }
 
     /** One error message per file that could not be read. */
-    List<String> unreadable() {
-        return unreadable;
+    List<String> readErrors() {
+        return readErrors;
     }
 
     /** The counts and, without a target, which seeded bugs were reproduced. */
-    Replayed summary() {
+    ReplaySummary summary() {
         List<String> problems = tests.stream()
                 .filter(TestResult::isNewFailure)
                 .map(test -> test.name() + ": " + test.message())
@@ -245,15 +245,15 @@ public final class Replays {
         tests.stream().filter(TestResult::isSkipped).forEach(test -> skips.merge(test.message(), 1, Integer::sum));
         int testsRun = (int) tests.stream().filter(test -> !test.isSkipped()).count();
         Map<String, Boolean> isReproducedById = new LinkedHashMap<>();
-        if (target == null) {
-            SeededBugs.ALL.forEach(bug -> isReproducedById.put(bug.id(), reproduced.contains(bug.id())));
+        if (userDesign == null) {
+            SeededBugs.ALL.forEach(bug -> isReproducedById.put(bug.id(), reproducedBugIds.contains(bug.id())));
         }
-        return new Replayed(
+        return new ReplaySummary(
                 testsRun,
                 testsRun - problems.size(),
                 problems,
                 isReproducedById,
-                /* onTarget= */ target != null,
+                /* onTarget= */ userDesign != null,
                 skips);
     }
 }

@@ -22,15 +22,15 @@ import java.util.Map;
  *
  * <p>A passing run prints at most {@link #MAX_LINES} lines, so items that do not fit are only counted.
  */
-public final class Scope {
+public final class ScopeSummary {
     /** The most lines that a PASS prints, with its verdict. */
     public static final int MAX_LINES = 10;
 
     /** What every run on the model leaves out. */
-    public static final String LINUX = "Linux itself, only a model of its mm code";
+    public static final String REAL_LINUX = "Linux itself, only a model of its mm code";
 
     /** The caveat that follows the PASS of a random search. */
-    public static final String SAMPLE = "(a sample: another seed may find more)";
+    public static final String SAMPLE_CAVEAT = "(a sample: another seed may find more)";
 
     private static final int HEADING_WIDTH = 12;
 
@@ -53,12 +53,12 @@ public final class Scope {
     private final Map<Heading, List<String>> items = new EnumMap<>(Heading.class);
 
     /** Begins with what was tested. */
-    public Scope(String tested) {
+    public ScopeSummary(String tested) {
         items.put(Heading.TESTED, new ArrayList<>(List.of(tested)));
     }
 
     /** The name of a design in a sentence. */
-    public static String subject(Design design) {
+    public static String describeDesign(Design design) {
         return design == Designs.reference() ? "the reference implementation" : design.name();
     }
 
@@ -68,13 +68,13 @@ public final class Scope {
     }
 
     /** Adds an item, which starts on a line of its own. */
-    public Scope add(Heading heading, String item) {
+    public ScopeSummary add(Heading heading, String item) {
         items.computeIfAbsent(heading, key -> new ArrayList<>()).add(item);
         return this;
     }
 
     /** Adds several items. */
-    public Scope add(Heading heading, Collection<String> more) {
+    public ScopeSummary add(Heading heading, Collection<String> more) {
         more.forEach(item -> add(heading, item));
         return this;
     }
@@ -91,7 +91,7 @@ public final class Scope {
      * @param otherLines the lines that are printed besides these and the verdict
      * @param option the option that shows everything
      */
-    public List<String> linesAbove(String conclusion, int otherLines, String option) {
+    public List<String> linesAboveVerdict(String conclusion, int otherLines, String option) {
         int verdictLines = Wrap.words("", Verdict.PASS + ": " + conclusion).size();
         int room = MAX_LINES - otherLines - verdictLines;
         Shown shown = fitInto(room);

@@ -1,0 +1,51 @@
+package dev.pagetwin.checker.model.report;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The results of replaying the committed counterexamples, with which a check begins.
+ *
+ * @param filesReplayed the number of files that were replayed
+ * @param filesAsExpected the number of those that gave the expected result
+ * @param unexpectedResults a line for each of the others
+ * @param isReproducedByBugId for each seeded bug, whether a file has reproduced it
+ * @param ranOnChosenDesign true if the steps ran on the design under test, which must pass them; false if each file ran on its
+ *     own seeded bug, which must fail
+ * @param skippedByReason the number of skipped files, by reason
+ */
+public record ReplaySummary(
+        int filesReplayed,
+        int filesAsExpected,
+        List<String> unexpectedResults,
+        Map<String, Boolean> isReproducedByBugId,
+        boolean ranOnChosenDesign,
+        Map<String, Integer> skippedByReason) {
+
+    /** How many files were replayed, failed and were skipped, with the reasons for skipping. */
+    public String countsAndReasons() {
+        StringBuilder text =
+                new StringBuilder(Phrases.count(filesReplayed, "counterexample") + " replayed, " + (filesReplayed - filesAsExpected) + " failed, "
+                        + skippedByReason.values().stream().mapToInt(Integer::intValue).sum() + " skipped");
+        skippedByReason.forEach((reason, count) -> text.append(" (" + count + ": " + reason + ")"));
+        return text.toString();
+    }
+
+    /** The number of seeded bugs reproduced. */
+    public long reproducedBugCount() {
+        return isReproducedByBugId.values().stream().filter(caught -> caught).count();
+    }
+
+    /** The bugs that no counterexample shows. */
+    public List<String> bugsNotReproduced() {
+        List<String> uncaught = new ArrayList<>();
+        isReproducedByBugId.forEach((id, caught) -> {
+            if (!caught) {
+                uncaught.add(id);
+            }
+        });
+        return uncaught;
+    }
+}
