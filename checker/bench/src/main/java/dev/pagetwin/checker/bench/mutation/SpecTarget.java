@@ -98,8 +98,8 @@ final class SpecTarget implements MutationTarget {
             Op op = step < start.ops().size() ? start.ops().get(step) : random.next(machine);
             Outcome outcome = op.apply(machine);
             // The oracle returns the names of the violated invariants, first for the new state and then for the step.
-            List<String> broken = oracle.judge(outcome.machine());
-            broken.addAll(oracle.judge(new TakenStep(machine, op, outcome)));
+            List<String> broken = oracle.brokenStateInvariants(outcome.machine());
+            broken.addAll(oracle.brokenStepInvariants(new TakenStep(machine, op, outcome)));
             if (!broken.isEmpty()) {
                 return Ops.kindOf(op) + ", step " + (step + 1) + " in "
                         + start.preset().name() + ", breaks " + String.join(", ", broken);

@@ -44,12 +44,12 @@ final class InvariantCoverage {
         for (int i = 0; i < preconditionsBefore.length; i++) {
             preconditionsBefore[i] = stateOracle.preconditions(i);
         }
-        return stateOracle.judge(m);
+        return stateOracle.brokenStateInvariants(m);
     }
 
     /** The invariants that a step violates. Counts those whose preconditions held. */
     List<String> judgeStep(TakenStep step, Sink sink) {
-        return stepOracle.judge(step, sink::count);
+        return stepOracle.brokenStepInvariants(step, sink::count);
     }
 
     /** Updates the counters for the state that was last passed to {@link #judge}. */

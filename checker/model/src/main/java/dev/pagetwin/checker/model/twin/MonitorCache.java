@@ -39,7 +39,7 @@ final class MonitorCache {
     }
 
     private int judgeAndRemember(Machine before, EventLog log) {
-        if (!oracle.judge(before, log.decode()).isEmpty()) {
+        if (!oracle.brokenMonitors(before, log.decode()).isEmpty()) {
             return QuickChecks.WRONG;
         }
         if (verdicts.size() == MAX_ENTRIES) {

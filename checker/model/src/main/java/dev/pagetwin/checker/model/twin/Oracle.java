@@ -92,19 +92,19 @@ public final class Oracle {
                 .toArray();
     }
 
-    /** The names of the violated invariants, assuming correct reference counts. */
-    public List<String> judge(Machine m) {
+    /** The names of the violated state invariants, assuming correct reference counts. */
+    public List<String> brokenStateInvariants(Machine m) {
         ReferenceCounts counts = referenceCounts;
         if (counts == null) {
             counts = new ReferenceCounts(m.bounds());
             referenceCounts = counts;
         }
         counts.count(m);
-        return judge(m, counts.accounting());
+        return brokenStateInvariants(m, counts.accounting());
     }
 
     /** The names of the state invariants that a state with these reference counts violates. */
-    public List<String> judge(Machine m, Accounting accounting) {
+    public List<String> brokenStateInvariants(Machine m, Accounting accounting) {
         if (m == lastState && Objects.equals(accounting, lastAccounting)) {
             // The verdict is cached. Count the hits as if the rules had run again.
             for (int i = 0; i < invariantHits.length; i++) {
@@ -120,9 +120,9 @@ public final class Oracle {
     }
 
     /**
-     * Like {@link #judge(Machine, Accounting)}, but skips the invariants that count the holders of each page, such as
-     * the PTEs that map it. These invariants take quadratic time. Only for a state whose mappings and counters are
-     * known to equal the specification's.
+     * Like {@link #brokenStateInvariants(Machine, Accounting)}, but skips the invariants that count the holders of each
+     * page, such as the PTEs that map it. These invariants take quadratic time. Only for a state whose mappings and
+     * counters are known to equal the specification's.
      */
     List<String> judgeWithoutCounting(Machine m, Accounting accounting) {
         // This overwrites lastHits with the hits of fewer rules, so the cache becomes invalid.
@@ -157,16 +157,16 @@ public final class Oracle {
     }
 
     /** The names of the invariants of steps that a step violates. */
-    public List<String> judge(TakenStep step) {
-        return judge(step, invariant -> {});
+    public List<String> brokenStepInvariants(TakenStep step) {
+        return brokenStepInvariants(step, invariant -> {});
     }
 
     /**
-     * Like {@link #judge(TakenStep)}, and also tells which invariants have applied.
+     * Like {@link #brokenStepInvariants(TakenStep)}, and also tells which invariants have applied.
      *
      * @param applied gets the index in {@link Invariants#ALL} of each invariant whose precondition the step meets
      */
-    public List<String> judge(TakenStep step, IntConsumer applied) {
+    public List<String> brokenStepInvariants(TakenStep step, IntConsumer applied) {
         List<String> broken = new ArrayList<>();
         // These rules apply neither to a rejected step, which has not happened, nor to a bulk call. A bulk call is a
         // whole system call over many pages, whereas the rules describe single operations.
@@ -192,7 +192,7 @@ public final class Oracle {
     }
 
     /** The names of the monitors that a step's hardware events violate. */
-    public List<String> judge(Machine before, List<HardwareEvent> events) {
+    public List<String> brokenMonitors(Machine before, List<HardwareEvent> events) {
         List<String> broken = new ArrayList<>();
         monitorsMet = 0;
         if (events.isEmpty()) {

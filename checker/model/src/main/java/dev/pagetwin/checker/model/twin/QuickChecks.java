@@ -108,7 +108,7 @@ public final class QuickChecks {
             Result answer = ResultDecoder.decode(run(Binding.of(op), op));
             // First judge the step's own events, and then the other CPU's.
             boolean monitorsHold = monitors.judge(before, log) != WRONG
-                    && oracle.judge(before, log.raceEvents()).isEmpty();
+                    && oracle.brokenMonitors(before, log.raceEvents()).isEmpty();
             int appliedMonitors = monitorsHold ? oracle.monitorsMet() : WRONG;
             return new Race(answer, appliedMonitors, log.mark(), impl.raceOverlapped());
         } catch (Throwable e) {
@@ -202,7 +202,7 @@ public final class QuickChecks {
     public boolean isExactlyInValidState(Machine spec) {
         try {
             return isExactlyIn(spec)
-                    && oracle.judge(spec, impl.expectedAccounting(spec)).isEmpty();
+                    && oracle.brokenStateInvariants(spec, impl.expectedAccounting(spec)).isEmpty();
         } catch (Throwable e) {
             lastFailure = CaughtExceptions.findRealFailure(e);
             return false;

@@ -50,7 +50,7 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
             Allowed allowed = Allowed.of(op, before, answer, impl, compare);
             boolean ranAsAllowed = answer.equals(allowed.result())
                     && !allowed.lostDirtyBit()
-                    && oracle.judge(before, impl.events()).isEmpty();
+                    && oracle.brokenMonitors(before, impl.events()).isEmpty();
             Machine after = ranAsAllowed ? checkState.apply(allowed.outcome()) : null;
             if (after == null) {
                 return checker.judge(op, before, answer, number);
@@ -80,7 +80,7 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
     private @Nullable Machine equalState(TakenStep step) {
         Machine spec = step.after();
         if (!impl.matchesExactly(spec)
-                || !oracle.judge(step).isEmpty()
+                || !oracle.brokenStepInvariants(step).isEmpty()
                 || !impl.ownProperties().broken(spec).isEmpty()) {
             return null;
         }

@@ -125,9 +125,9 @@ public final class StepChecker {
         if (op != null) {
             // The step invariants must see the operation as the design has chosen to carry it out.
             Op taken = compare.refines() ? Refinement.chosen(op, answer) : op;
-            broken.addAll(oracle.judge(new TakenStep(before, taken, answer, after.machine())));
+            broken.addAll(oracle.brokenStepInvariants(new TakenStep(before, taken, answer, after.machine())));
         }
-        broken.addAll(oracle.judge(before, events));
+        broken.addAll(oracle.brokenMonitors(before, events));
         broken.addAll(impl.ownProperties().broken(after.machine()));
         if (compare.refines()) {
             // Some properties describe only the reference's way of doing things. A legal choice may break them.
@@ -190,7 +190,7 @@ public final class StepChecker {
                 && after.accounting().equals(impl.expectedAccounting(after.machine()));
         return needsNoCounting
                 ? oracle.judgeWithoutCounting(after.machine(), after.accounting())
-                : oracle.judge(after.machine(), after.accounting());
+                : oracle.brokenStateInvariants(after.machine(), after.accounting());
     }
 
     /**
