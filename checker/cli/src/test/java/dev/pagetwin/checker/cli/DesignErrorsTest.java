@@ -11,7 +11,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -95,7 +95,7 @@ class DesignErrorsTest {
     private Divergence divergence() throws Exception {
         Design design = UserDesign.load("Own", List.of(temp));
         StepFile file = StepFile.parse("steps", Files.readAllBytes(STEPS));
-        LiveRun run = new LiveRun(new Twin(file.bounds(design), design, Compare.REFINEMENT, Observer.NONE));
+        LiveRun run = new LiveRun(new Twin(file.bounds(design), design, Compare.REFINEMENT, RunObserver.NONE));
         file.runIn(run);
         return run.recorded().divergence();
     }

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.model.design.StoreDesign;
 import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
 import dev.pagetwin.spec.Bounds;
@@ -72,7 +72,7 @@ class ProfilesTest {
         Bounds bounds = preset.bounds().withProfile(design.profile(profile));
         Generator generator = new Generator(preset.withBounds(bounds));
         for (int seed = 0; seed < RUNS; seed++) {
-            Twin twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
+            Twin twin = new Twin(bounds, design, Compare.STATE, RunObserver.NONE);
             Generator.RandomRun run = generator.randomRun(seed);
             for (int i = 0; i < STEPS; i++) {
                 Op op = run.nextOrNearMiss(twin.machine());

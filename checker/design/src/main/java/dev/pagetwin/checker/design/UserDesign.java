@@ -219,7 +219,7 @@ public final class UserDesign implements Design {
         Class<?> type;
         try {
             // The static initialiser is the user's code too, so start the detection of endless loops.
-            HangDetector.begin();
+            HangDetector.resetBudget();
             type = Class.forName(className, /* initialize= */ true, loader);
         } catch (ClassNotFoundException e) {
             loader.closeJars();
@@ -394,7 +394,7 @@ public final class UserDesign implements Design {
     private static DesignHooks instantiate(DesignConstructors.Call constructorCall) throws DesignException {
         String name = constructorCall.constructor().getName() + constructorCall.text();
         try {
-            HangDetector.begin();
+            HangDetector.resetBudget();
             return (DesignHooks) constructorCall
                     .constructor()
                     .newInstance(constructorCall.arguments().toArray());
@@ -456,7 +456,7 @@ public final class UserDesign implements Design {
 
     /** Whether the design does nothing but store the tags of swapped-out pages. */
     @Override
-    public boolean isStore() {
+    public boolean onlyStoresSwapTags() {
         return !(sample instanceof PageTableHooks || sample instanceof TagStorageHooks);
     }
 
@@ -505,7 +505,7 @@ public final class UserDesign implements Design {
 
     /** The names of the design's {@code @Sometimes} methods: conditions that its author expects a run to reach. */
     @Override
-    public List<String> sometimes() {
+    public List<String> conditionsToReach() {
         return inspector.sometimes();
     }
 
@@ -516,13 +516,13 @@ public final class UserDesign implements Design {
 
     /** The caveats that a PASS lists as "not tested". */
     @Override
-    public List<String> reservations() {
+    public List<String> notTestedRemarks() {
         return inspector.reservations();
     }
 
     /** The parts of the design that were not tested, and that turn a PASS into INCONCLUSIVE. */
     @Override
-    public List<String> untested() {
+    public List<String> untestedParts() {
         List<String> untested = new ArrayList<>(inspector.untested());
         if (scrubs && managesTagStorage()) {
             untested.add("the hooks for tag storage never run, since scrubs() needs tag storage for every page");
@@ -530,9 +530,9 @@ public final class UserDesign implements Design {
         return untested;
     }
 
-    /** Advice on how to get the {@link #untested} parts tested. */
+    /** Advice on how to get the {@link #untestedParts} parts tested. */
     @Override
-    public List<String> remedy() {
+    public List<String> adviceForUntestedParts() {
         return inspector.remedy();
     }
 
@@ -547,7 +547,7 @@ public final class UserDesign implements Design {
      * soon as it uses them.
      */
     @Override
-    public RuntimeException notRepeated() {
+    public RuntimeException exceptionForUnrepeatedFailure() {
         Set<String> linesWithIdentityHashes = loader.identityHashes;
         String suspects = linesWithIdentityHashes.isEmpty()
                 ? ""
@@ -592,7 +592,7 @@ public final class UserDesign implements Design {
         testStatics.check();
         DesignHooks design = instantiateOrReject(constructorCall);
         try {
-            HangDetector.begin(Reference.geometry(bounds));
+            HangDetector.resetBudget(Reference.geometry(bounds));
             return bootInstance(bounds, design, recorder);
         } catch (Throwable e) {
             Throwable failure = CaughtExceptions.findRealFailure(e);

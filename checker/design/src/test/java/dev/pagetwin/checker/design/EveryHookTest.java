@@ -11,7 +11,7 @@ import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
@@ -90,8 +90,8 @@ class EveryHookTest {
                     bounds,
                     hooks instanceof ArchHooks tags ? tags : Reference.hooks(bounds.profile()),
                     Wiring.paths(hooks, type, service -> {}));
-            LiveRun run = new LiveRun(new Twin(bounds, kernel, Compare.REFINEMENT, Observer.NONE));
-            planned.script().accept(run.withShortcuts().limitedTo(planned.maxSteps()));
+            LiveRun run = new LiveRun(new Twin(bounds, kernel, Compare.REFINEMENT, RunObserver.NONE));
+            planned.script().accept(run.skippingInvariantsWhileEqual().limitedTo(planned.maxSteps()));
             assertThat(run.divergence()).isNull();
         }
     }

@@ -29,7 +29,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.id.RacingAccess;
@@ -136,7 +136,7 @@ class HardwareTest {
     private static Divergence run(String steps) throws Exception {
         Design design = design("ReadsThenClears");
         StepFile file = StepFile.parse("steps", steps.getBytes(StandardCharsets.UTF_8));
-        LiveRun run = new LiveRun(new Twin(file.bounds(design), design, Compare.REFINEMENT, Observer.NONE));
+        LiveRun run = new LiveRun(new Twin(file.bounds(design), design, Compare.REFINEMENT, RunObserver.NONE));
         file.runIn(run);
         return run.recorded().divergence();
     }

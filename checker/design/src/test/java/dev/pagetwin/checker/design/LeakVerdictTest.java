@@ -41,7 +41,7 @@ class LeakVerdictTest {
         Design design = design(name);
         assertThat(search(design)).isNull();
         assertThat(DesignCoverage.untestedByFullSearch(design)).isEmpty();
-        assertThat(design.remedy()).isEmpty();
+        assertThat(design.adviceForUntestedParts()).isEmpty();
     }
 
     static List<Class<? extends DesignHooks>> suiteDesigns() {
@@ -95,22 +95,22 @@ class LeakVerdictTest {
     @Test
     void aFieldThatOnlyARarePathFillsIsNamedOnceARunHasFilledIt() throws Exception {
         Design design = design("LeaksOnErrorPath");
-        assertThat(design.untested()).isEmpty();
+        assertThat(design.untestedParts()).isEmpty();
 
         assertThat(search(design)).isNull();
 
-        assertThat(design.untested()).singleElement().asString().startsWith("leaks in inFlight cannot be judged");
+        assertThat(design.untestedParts()).singleElement().asString().startsWith("leaks in inFlight cannot be judged");
     }
 
     @Test
     void aPassSaysThatItReliesOnTheDesignsOwnCheck() throws Exception {
-        assertThat(design("CheckedSlab").reservations())
+        assertThat(design("CheckedSlab").notTestedRemarks())
                 .containsExactly("leaks in slab, taken that the design's leakedTags misses");
     }
 
     @Test
     void aDesignThatRefusesTheWorkloadIsNotJudged() throws Exception {
-        assertThat(design("RefusesLargeDevices").untested())
+        assertThat(design("RefusesLargeDevices").untestedParts())
                 .singleElement()
                 .asString()
                 .contains("refuses to save the first page");
@@ -126,7 +126,7 @@ class LeakVerdictTest {
 
     @Test
     void scrubbingDoesNotExcuseTheHooksForTagStorage() throws Exception {
-        assertThat(design("ScrubsWithBlocks").untested())
+        assertThat(design("ScrubsWithBlocks").untestedParts())
                 .singleElement()
                 .asString()
                 .startsWith("the hooks for tag storage never run");

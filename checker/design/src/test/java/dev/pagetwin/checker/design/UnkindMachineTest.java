@@ -108,7 +108,7 @@ class UnkindMachineTest {
                         && !run.preset().name().startsWith("races-"));
 
         assertThat(firstFailure(shortRuns)).isEmpty();
-        assertThat(design.untested()).isEmpty();
+        assertThat(design.untestedParts()).isEmpty();
     }
 
     @ParameterizedTest

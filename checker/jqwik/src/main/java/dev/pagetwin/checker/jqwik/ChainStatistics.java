@@ -5,7 +5,7 @@ import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.model.report.ScopeSummary;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
@@ -185,7 +185,7 @@ final class ChainStatistics {
      * Records the start of a run, and returns the observer that counts its steps. {@code runUnit} is the word for the
      * run in messages: "chain" or "run".
      */
-    Observer recordRunStart(String runUnit, Design design, Preset preset) {
+    RunObserver recordRunStart(String runUnit, Design design, Preset preset) {
         unit = runUnit;
         presetOfEachRun.add(preset.name());
         return stepsByDesign.computeIfAbsent(nameOf(design), key -> new Coverage());
@@ -270,7 +270,7 @@ final class ChainStatistics {
             addGap(gaps, "no " + unit + " met @Sometimes ", neverMet, /* reached= */ List.of());
             // Add the design's own gaps. After a full search, a known bug that was not reproduced is a gap too.
             Design design = firstCopy(copies);
-            gaps.addAll(isFullSearch ? DesignCoverage.untestedByFullSearch(design) : design.untested());
+            gaps.addAll(isFullSearch ? DesignCoverage.untestedByFullSearch(design) : design.untestedParts());
         });
         return gaps;
     }
@@ -286,7 +286,7 @@ final class ChainStatistics {
     /** Lines of advice that tell the user how to get the untested parts of the designs tested. */
     List<String> adviceOnUntestedCode() {
         List<String> lines = new ArrayList<>();
-        designs.values().forEach(copies -> lines.addAll(firstCopy(copies).remedy()));
+        designs.values().forEach(copies -> lines.addAll(firstCopy(copies).adviceForUntestedParts()));
         return lines;
     }
 
@@ -333,7 +333,7 @@ final class ChainStatistics {
         for (Set<Design> copies : designs.values()) {
             Design first = firstCopy(copies);
             // The caveats of a PASS, such as leaks that the checks cannot rule out.
-            notTested.addAll(first.reservations());
+            notTested.addAll(first.notTestedRemarks());
             if (first instanceof UserDesign userDesign) {
                 mergeLineCoverage(userDesign, copies);
                 remarks.addAll(userDesign.lineCoverage().notes());

@@ -101,7 +101,7 @@ final class MmActions {
                 .withAction(3, onFolio("migrate", goals::migrate))
                 .withAction(5, partlyOnFolio("migrate", goals::migrate))
                 // To freeze a folio is to replace its PTEs with migration entries.
-                .withAction(3, onFolio("unmap for migration", goals::freeze))
+                .withAction(3, onFolio("unmap for migration", goals::unmapForMigration))
                 .withAction(5, swapoff())
                 .withAction(5, finishAllWork())
                 .withAction(3, Action.just(Transformer.mutate(CLEANUP, this::cleanUp)))
@@ -224,7 +224,7 @@ final class MmActions {
      */
     private Action.Dependent<Twin> failingSwapOut() {
         return twin -> {
-            boolean mayAllocateDifferently = twin.comparison().refines();
+            boolean mayAllocateDifferently = twin.comparison().permitsDesignChoices();
             // Pair a random address with a random allocation that fails.
             Optional<Arbitrary<FailingSave>> choices = foliosFor(goals::swapOut, twin.machine())
                     .filter(addresses -> mayAllocateDifferently)
@@ -252,7 +252,7 @@ final class MmActions {
      * meaning when jqwik removes earlier actions.
      */
     private Transformer<Twin> workAt(String name, Address at, Function<Pfn, Goal> work) {
-        return Transformer.mutate(name + " " + text(at), twin -> resume(twin).reach(atFolio(twin.machine(), at, work)));
+        return Transformer.mutate(name + " " + text(at), twin -> resume(twin).takeStepsOf(atFolio(twin.machine(), at, work)));
     }
 
     /** The goal of the work for the folio that is mapped at an address. If none is mapped, there is nothing to do. */
@@ -274,8 +274,8 @@ final class MmActions {
     /** Finishes all calls that earlier actions have left unfinished. */
     private Action.Dependent<Twin> finishAllWork() {
         return twin -> Arbitraries.just(
-                hasNextStep(goals.finish(), twin.machine())
-                        ? transformer("finish all work", goals::finish)
+                hasNextStep(goals.finishAllWork(), twin.machine())
+                        ? transformer("finish all work", goals::finishAllWork)
                         : Transformer.noop());
     }
 
@@ -295,7 +295,7 @@ final class MmActions {
 
     /** A goal that takes the given step, and then finishes all unfinished calls. */
     private Goal wholeCallFrom(Op first) {
-        return justStep(first).then(goals.finish());
+        return justStep(first).then(goals.finishAllWork());
     }
 
     /** A goal that takes just this step. */
@@ -333,7 +333,7 @@ final class MmActions {
      * transformer again for each shrunk chain. So the supplier creates a new goal for each run.
      */
     private Transformer<Twin> transformer(String text, Supplier<Goal> goal) {
-        return Transformer.mutate(text, twin -> resume(twin).reach(goal.get()));
+        return Transformer.mutate(text, twin -> resume(twin).takeStepsOf(goal.get()));
     }
 
     /** Returns a runner that takes further steps on the twin, within the user's restrictions and the limit on steps. */

@@ -122,7 +122,7 @@ final class MmArbitraries {
                         .mapToLong(name -> PRESET_WEIGHT / tinyPresetCountByOperation.getOrDefault(name, 1L))
                         .sum();
             }
-            if (design.isStore() && preset.swapsOut()) {
+            if (design.onlyStoresSwapTags() && preset.swapsOut()) {
                 weight *= 2;
             }
             weighted.add(Tuple.of((int) weight, preset));

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.report.ScopeSummary;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
@@ -90,7 +90,7 @@ record TestSetup(LockstepChains settings) {
                 machine.bounds(),
                 settings.design,
                 settings.compare,
-                boots.incrementAndGet() == 1 ? statistics.recordRunStart("chain", settings.design, machine) : Observer.NONE));
+                boots.incrementAndGet() == 1 ? statistics.recordRunStart("chain", settings.design, machine) : RunObserver.NONE));
         if (isWide) {
             chains = actions.withCallsOnRanges(chains);
         }

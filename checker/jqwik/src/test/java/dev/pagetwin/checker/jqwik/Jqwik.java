@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.op.Op;
@@ -137,7 +137,7 @@ public final class Jqwik {
     public static boolean chainFails(Design design, Preset preset, List<Op> ops) {
         Transformer<Twin> steps = Transformer.mutate("the steps", twin -> ops.forEach(new LiveRun(twin)::take));
         ActionChain<Twin> chain = ActionChain.startWith(
-                        () -> new Twin(preset.bounds(), design, Compare.REFINEMENT, Observer.NONE))
+                        () -> new Twin(preset.bounds(), design, Compare.REFINEMENT, RunObserver.NONE))
                 .withAction(Action.just(steps))
                 .withMaxTransformations(1)
                 .sample();

@@ -15,7 +15,7 @@ import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
@@ -366,10 +366,10 @@ class LockstepChainsTest {
         ChainStatistics statistics = new ChainStatistics();
         Preset preset = Presets.get("tiny-swap");
         List.of("mte", "mte-slab", "mte-compressed").forEach(name -> statistics.requireDesign(Designs.named(name)));
-        Observer first = statistics.recordRunStart("chain", Designs.named("mte"), preset);
-        first.stepped(Machine.boot(preset.bounds()), preset.alphabet().get(0).get(0), Result.OK);
-        first.sometimes("savesTags", true);
-        statistics.recordRunStart("chain", Designs.named("mte-slab"), preset).sometimes("savesTags", false);
+        RunObserver first = statistics.recordRunStart("chain", Designs.named("mte"), preset);
+        first.onStep(Machine.boot(preset.bounds()), preset.alphabet().get(0).get(0), Result.OK);
+        first.onConditionChecked("savesTags", true);
+        statistics.recordRunStart("chain", Designs.named("mte-slab"), preset).onConditionChecked("savesTags", false);
         assertThat(statistics.unmetRequirements())
                 .containsExactly("designs on which no chain ran: mte-compressed", "no chain met @Sometimes savesTags");
     }

@@ -11,7 +11,7 @@ import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.random.suite.SuitePart;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.Kernel;
@@ -100,9 +100,9 @@ record ImplTarget(boolean byChains) implements MutationTarget {
 
     /** Makes a run of pagetwin's engine, and returns where it failed, or null if it passed. */
     private static @Nullable String findFailure(PlannedRun plan) {
-        LiveRun run = new LiveRun(plan.boot(Observer.NONE)).limitedTo(plan.maxSteps());
+        LiveRun run = new LiveRun(plan.boot(RunObserver.NONE)).limitedTo(plan.maxSteps());
         // The script chooses the steps, and takes them on the run.
-        plan.script().accept(run.withShortcuts());
+        plan.script().accept(run.skippingInvariantsWhileEqual());
         return run.hasFailed()
                 ? "step " + run.ops().size() + " in " + plan.preset().name()
                 : null;

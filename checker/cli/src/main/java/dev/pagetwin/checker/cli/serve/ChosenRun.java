@@ -255,7 +255,7 @@ final class ChosenRun {
         boolean failedAgain = recording.divergence() != null;
         boolean endedAtSameStep = recording.lastStep() == run.ops().size();
         if (!endedAtSameStep || failedAgain != hasFailed()) {
-            throw opening.design().notRepeated();
+            throw opening.design().exceptionForUnrepeatedFailure();
         }
         return recording;
     }

@@ -48,7 +48,7 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
             ChosenRun run, Surroundings near, long mostEntries, Consumer<String> progress, Stop stop) {
         run.requireNoFailure();
         Moves moves = run.opening().moves();
-        long maxRuns = mostEntries / ModelSize.entries(run.opening().bounds());
+        long maxRuns = mostEntries / ModelSize.stateEntries(run.opening().bounds());
         Search search = new Search(moves, near, maxRuns, progress, stop);
         ChosenRun failed = search.from(run);
         if (failed == null) {

@@ -180,7 +180,7 @@ public record Opening(
 
     /** The length of the longest run whose states fit on the web page. */
     public static int mostSteps(Bounds bounds) {
-        return Math.min(MAX_STEPS, MAX_ENTRIES / ModelSize.entries(bounds));
+        return Math.min(MAX_STEPS, MAX_ENTRIES / ModelSize.stateEntries(bounds));
     }
 
     /**

@@ -48,18 +48,18 @@ final class StepMoves implements Moves {
                         ? null
                         : run.machine().folio(head).lock();
                 if (lock == FolioLock.RECLAIM || lock == FolioLock.PAGEOUT) {
-                    run.reach(goals.swapOut(head));
+                    run.takeStepsOf(goals.swapOut(head));
                 } else if (lock == FolioLock.MIGRATION) {
-                    run.reach(goals.migrate(head));
+                    run.takeStepsOf(goals.migrate(head));
                 }
             }
-            run.reach(machine -> finishingStep(goals, machine));
+            run.takeStepsOf(machine -> finishingStep(goals, machine));
             Finish.in(run, step -> true);
         }
 
         /** Like Linux, a swap-in frees its slot before it sets the PTE. A race can then come in between. */
         private static @Nullable Op finishingStep(KernelGoals goals, Machine machine) {
-            Op next = goals.finish().next(machine);
+            Op next = goals.finishAllWork().next(machine);
             if (next instanceof SwapIn.Map map) {
                 Op freeSlot = new SwapInFree.Slot(map.mm());
                 return freeSlot.guard(machine) == null ? freeSlot : next;

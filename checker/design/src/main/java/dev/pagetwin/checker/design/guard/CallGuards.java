@@ -34,7 +34,7 @@ public final class CallGuards {
 
     /** Fails the running hook (a method of the design), which has tried to end the process. */
     private static Object exit(String method) {
-        throw HangDetector.fail("calls " + method + " in");
+        throw HangDetector.abortAsFailure("calls " + method + " in");
     }
 
     /**

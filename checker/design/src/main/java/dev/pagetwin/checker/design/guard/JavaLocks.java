@@ -3,7 +3,7 @@ package dev.pagetwin.checker.design.guard;
 import dev.pagetwin.checker.model.guard.CodeOrigin;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.LockRules;
-import dev.pagetwin.checker.model.guard.LockRules.Taken;
+import dev.pagetwin.checker.model.guard.LockRules.LockAcquisition;
 import dev.pagetwin.checker.model.guard.StepGuard;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Tracks the locks that one instance of a Java design takes, and checks them against the {@link LockRules}: a hook (a
  * method of the design that the kernel calls) must return with no lock held, and locks must be taken in one order.
  *
- * <p>The checker runs each step inside {@link #inStep}, which stores this object in a thread-local variable. The
+ * <p>The checker runs each step inside {@link #runGuarded}, which stores this object in a thread-local variable. The
  * design's rewritten code reports its locking to the static methods, which pass the reports on to the object in that
  * variable. Outside a step they do nothing, because the checker's own queries of the design do not stand for kernel
  * code.
@@ -68,7 +68,7 @@ public final class JavaLocks implements StepGuard {
      *     pagetwin's own base class may call a method that the design overrides, and that method may leave a lock held
      */
     @Override
-    public long inStep(LongSupplier step) {
+    public long runGuarded(LongSupplier step) {
         // Start with no lock held, even if the previous step was aborted.
         rules.releaseIf(taken -> true);
         IN_STEP.set(this);
@@ -87,7 +87,7 @@ public final class JavaLocks implements StepGuard {
         rules.releaseIf(taken -> taken.lock() instanceof Key key && key.monitor() && !Thread.holdsLock(key.object()));
     }
 
-    private void acquire(Taken taken, boolean waits) {
+    private void acquire(LockAcquisition taken, boolean waits) {
         dropExitedMonitors();
         try {
             rules.acquire(taken, waits);
@@ -106,7 +106,7 @@ public final class JavaLocks implements StepGuard {
         }
         locks.dropExitedMonitors();
         Key key = new Key(locks.wholeLock.apply(lock), /* monitor= */ false);
-        return locks.rules.isBusy(new Taken(key, place, /* shared= */ false));
+        return locks.rules.isBusy(new LockAcquisition(key, place, /* shared= */ false));
     }
 
     /**
@@ -120,7 +120,7 @@ public final class JavaLocks implements StepGuard {
         if (locks != null) {
             Key key = new Key(locks.wholeLock.apply(lock), /* monitor= */ false);
             boolean isForReading = shared || lock instanceof ReentrantReadWriteLock.ReadLock;
-            locks.acquire(new Taken(key, place, isForReading), waits);
+            locks.acquire(new LockAcquisition(key, place, isForReading), waits);
         }
     }
 
@@ -141,7 +141,7 @@ public final class JavaLocks implements StepGuard {
             locks.dropExitedMonitors();
             // Monitors are reentrant, so only the first entry counts.
             if (!locks.rules.holds(key)) {
-                locks.acquire(new Taken(key, place, /* shared= */ false), /* waits= */ true);
+                locks.acquire(new LockAcquisition(key, place, /* shared= */ false), /* waits= */ true);
             }
         }
     }
@@ -165,7 +165,7 @@ public final class JavaLocks implements StepGuard {
         }
     }
 
-    private static boolean isExplicit(Taken taken) {
+    private static boolean isExplicit(LockAcquisition taken) {
         return taken.lock() instanceof Key key && !key.monitor();
     }
 

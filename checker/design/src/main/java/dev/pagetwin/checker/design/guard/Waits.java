@@ -121,7 +121,7 @@ final class Waits {
     /** Handles a call that would block: reports a hang, or lets the call time out at once if it has a timeout. */
     static @Nullable Object block(GuardedCall call) throws Throwable {
         if (!call.hasTimeout()) {
-            throw HangDetector.hang();
+            throw HangDetector.abortAsHang();
         }
         pause(call.timeoutSeconds());
         return call.withZeroTimeout().proceed();
@@ -133,7 +133,7 @@ final class Waits {
                 .skip(1) // the receiver
                 .allMatch(time -> time instanceof Number number && number.longValue() == 0);
         if (waitsForEver) {
-            throw HangDetector.hang();
+            throw HangDetector.abortAsHang();
         }
         return sleep(call, TimeUnit.MILLISECONDS);
     }
@@ -153,7 +153,7 @@ final class Waits {
     /** Accounts for a wait of this length, without waiting. */
     private static void pause(long seconds) {
         if (seconds > HUNG_SECONDS) {
-            throw HangDetector.hang();
+            throw HangDetector.abortAsHang();
         }
         HangDetector.charge(PAUSE_COST);
     }

@@ -68,7 +68,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     }
 
     @Override
-    public JavaLocks locks() {
+    public JavaLocks lockGuard() {
         return locks.locks();
     }
 
@@ -97,7 +97,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         statefulHooks.forEach(hooks -> hooks.leakedTags(report));
         LeakRule leakRule = analysis.leakRule();
         if (leakRule != null) {
-            boolean trylockHasFailed = locks().rules().hasBeenBusy();
+            boolean trylockHasFailed = lockGuard().rules().hasBeenBusy();
             leakRule.reportLeaks(design, kernel, trylockHasFailed, report);
             // After a failed trylock the design may have deferred its frees, so leftovers prove nothing.
             if (!trylockHasFailed) {
@@ -108,7 +108,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
 
     /** The names of the {@code @Always} methods that fail in this state of the specification. */
     @Override
-    public List<String> broken(Machine machine) {
+    public List<String> brokenInvariants(Machine machine) {
         return analysis.alwaysMethods().failing(design, machine);
     }
 
@@ -118,7 +118,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
      * @throws Unsupported if a method does not return
      */
     @Override
-    public Map<String, Boolean> reached(Machine machine) {
+    public Map<String, Boolean> conditionsReached(Machine machine) {
         try {
             return analysis.sometimesMethods().evaluate(design, machine);
         } catch (Throwable e) {
@@ -166,7 +166,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
      */
     @Override
     public long[] save() {
-        HangDetector.begin(kernel.geometry());
+        HangDetector.resetBudget(kernel.geometry());
         LongArrayList words = new LongArrayList();
         try {
             for (DesignHooks hooks : statefulHooks) {
@@ -192,7 +192,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     public void load(long[] saved) {
         // Cut off the last section, which locks.load reads below.
         long[] words = LockOrderWords.designPart(saved);
-        HangDetector.begin(kernel.geometry());
+        HangDetector.resetBudget(kernel.geometry());
         int offset = 0;
         try {
             for (DesignHooks hooks : statefulHooks) {

@@ -88,8 +88,8 @@ public final class ObjectText {
             return "empty";
         }
         return array instanceof byte[] bytes
-                ? "bytes " + RunLengths.of(to - from, i -> HEX_BYTES.get(bytes[from + i] & 0xff))
-                : RunLengths.of(to - from, i -> of(Array.get(array, from + i)));
+                ? "bytes " + RunLengths.encode(to - from, i -> HEX_BYTES.get(bytes[from + i] & 0xff))
+                : RunLengths.encode(to - from, i -> of(Array.get(array, from + i)));
     }
 
     static boolean isPrimitiveArray(Object object) {

@@ -59,7 +59,7 @@ final class SettableStatics {
             return List.of();
         } finally {
             // A static initialiser may have used up the budget of work with which endless loops are detected.
-            HangDetector.begin();
+            HangDetector.resetBudget();
         }
     }
 
@@ -73,7 +73,7 @@ final class SettableStatics {
             return List.of();
         }
         // The static initialiser gets a new budget of work, so that an endless loop in it is detected.
-        HangDetector.begin();
+        HangDetector.resetBudget();
         List<Field> fields =
                 new ArrayList<>(StaticState.fields(Class.forName(type.getName(), /* initialize= */ true, fresh)));
         fields.addAll(collectStaticFields(type.getSuperclass(), fresh));

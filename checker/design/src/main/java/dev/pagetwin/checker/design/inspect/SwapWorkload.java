@@ -123,7 +123,7 @@ final class SwapWorkload {
             LongSupplier swapOut = () -> kernel.swapOut(va, slot) ? 1 : 0;
             // No trylock is made to fail here, even in a variant that fails trylocks. The design might then refuse
             // to save the page, and a page that never reaches swap tests nothing.
-            saved += (int) (variant.hasFailingTrylock() ? locks.inStep(swapOut) : swapOut.getAsLong());
+            saved += (int) (variant.hasFailingTrylock() ? locks.runGuarded(swapOut) : swapOut.getAsLong());
         }
         return saved;
     }
@@ -153,8 +153,8 @@ final class SwapWorkload {
             return action.getAsLong();
         }
         LockRace race = new LockRace(variant.failingTrylock());
-        LongSupplier withFailingTrylock = () -> BusyLock.during(race, StepListener.NONE, action);
+        LongSupplier withFailingTrylock = () -> BusyLock.runStepWithRace(race, StepListener.NONE, action);
         boolean isEvenAddress = va % 2 == 0;
-        return locks.inStep(isEvenAddress ? withFailingTrylock : action);
+        return locks.runGuarded(isEvenAddress ? withFailingTrylock : action);
     }
 }

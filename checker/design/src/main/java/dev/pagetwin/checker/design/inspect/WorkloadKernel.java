@@ -67,7 +67,7 @@ final class WorkloadKernel {
                 /* devices= */ 1,
                 /* cont= */ 1,
                 /* regions= */ List.of());
-        HangDetector.begin(geometry);
+        HangDetector.resetBudget(geometry);
         // Without a slot cache, a slot is freed at once. A synchronous device lets faults bypass the swap cache.
         this.kernel = new Kernel(
                 geometry,
@@ -90,7 +90,7 @@ final class WorkloadKernel {
 
     /** Gives the design's code a new budget of work. Code that exceeds the budget counts as hung. */
     void restartHangDetector() {
-        HangDetector.begin(kernel.geometry());
+        HangDetector.resetBudget(kernel.geometry());
     }
 
     /**

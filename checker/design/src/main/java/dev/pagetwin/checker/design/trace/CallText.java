@@ -86,7 +86,7 @@ final class CallText {
     }
 
     private static String describeAbort(Throwable thrown) {
-        if (LockRules.Violation.in(thrown) != null) {
+        if (LockRules.Violation.findAmongCauses(thrown) != null) {
             return "is stopped for its locks";
         }
         return thrown instanceof HangDetector.Hang

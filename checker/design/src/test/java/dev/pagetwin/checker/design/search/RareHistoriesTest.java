@@ -20,7 +20,7 @@ import dev.pagetwin.checker.model.random.ShortScript;
 import dev.pagetwin.checker.model.random.ShorterFailure;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -48,7 +48,7 @@ class RareHistoriesTest {
     }
 
     private static List<Op> steps(PlannedRun planned) {
-        LiveRun run = new LiveRun(planned.boot(Observer.NONE)).limitedTo(planned.maxSteps());
+        LiveRun run = new LiveRun(planned.boot(RunObserver.NONE)).limitedTo(planned.maxSteps());
         assertThat(planned.execute(run)).isNull();
         return run.ops();
     }

@@ -21,7 +21,7 @@ import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.UnshrunkFailure;
@@ -63,11 +63,11 @@ class RunScheduleTest {
     }
 
     private static LiveRun start(PlannedRun planned, Twin twin) {
-        return new LiveRun(twin).withShortcuts().limitedTo(planned.maxSteps());
+        return new LiveRun(twin).skippingInvariantsWhileEqual().limitedTo(planned.maxSteps());
     }
 
     private static RandomSearch.Found execute(PlannedRun planned) {
-        return planned.execute(start(planned, planned.boot(Observer.NONE)));
+        return planned.execute(start(planned, planned.boot(RunObserver.NONE)));
     }
 
     private static PlannedRun stressRun(Design design, String name) {
@@ -95,7 +95,7 @@ class RunScheduleTest {
         List<PlannedRun> replays = runs(Designs.reference(), PlannedRun.Origin.REPLAY);
         assertThat(replays).hasSameSizeAs(SeededBugs.ALL);
         for (int i = 0; i < replays.size(); i++) {
-            LiveRun run = start(replays.get(i), replays.get(i).boot(Observer.NONE));
+            LiveRun run = start(replays.get(i), replays.get(i).boot(RunObserver.NONE));
             assertThat(replays.get(i).execute(run)).isNull();
             assertThat(run.ops())
                     .startsWith(SeededBugRun.committed().get(i).ops().toArray(Op[]::new));
@@ -119,7 +119,7 @@ class RunScheduleTest {
     @Tag("slow")
     void aCorrectDesignPassesAndEveryRunFreesEverything(String name) throws Exception {
         for (PlannedRun planned : runs(design(name), PlannedRun.Origin.values())) {
-            Twin twin = planned.boot(Observer.NONE);
+            Twin twin = planned.boot(RunObserver.NONE);
             assertThat(planned.execute(start(planned, twin))).isNull();
             assertThat(Teardown.allocated(twin.machine()))
                     .as(planned.preset().name())
@@ -144,7 +144,7 @@ class RunScheduleTest {
     @Tag("slow")
     void aStressRunFindsABugOfItsSize(String name, String stressRun) throws Exception {
         PlannedRun planned = stressRun(design(name), stressRun);
-        LiveRun run = start(planned, planned.boot(Observer.NONE));
+        LiveRun run = start(planned, planned.boot(RunObserver.NONE));
         planned.script().accept(run);
         assertThat(run.hasFailed()).isTrue();
     }
@@ -160,7 +160,7 @@ class RunScheduleTest {
                 .orElseThrow();
         for (int seed = 0; seed < 12; seed++) {
             PlannedRun planned = schedule.run(number, seed);
-            LiveRun run = start(planned, planned.boot(Observer.NONE));
+            LiveRun run = start(planned, planned.boot(RunObserver.NONE));
             planned.script().accept(run);
             assertThat(run.hasFailed()).as("seed %d", seed).isTrue();
         }
@@ -213,7 +213,7 @@ class RunScheduleTest {
     void theExhaustiveRunsReachEachKindOfWindow() throws Exception {
         Set<String> steps = new HashSet<>();
         for (PlannedRun planned : runs(design("Frugal"), PlannedRun.Origin.EXHAUSTIVE)) {
-            LiveRun run = start(planned, planned.boot(Observer.NONE));
+            LiveRun run = start(planned, planned.boot(RunObserver.NONE));
             assertThat(planned.execute(run)).isNull();
             assertThat(run.isOver()).as("cut off").isFalse();
             run.ops().forEach(op -> steps.add(OpText.of(op)));
@@ -278,7 +278,7 @@ class RunScheduleTest {
         Design buggy = SeededBugs.named("free-keeps-flag").design();
         PlannedRun planned = runs(Designs.reference(), PlannedRun.Origin.REPLAY)
                 .get(SeededBugs.ALL.indexOf(SeededBugs.named("free-keeps-flag")));
-        Twin failsOnce = new Twin(planned.preset().bounds(), buggy, Compare.STATE, Observer.NONE);
+        Twin failsOnce = new Twin(planned.preset().bounds(), buggy, Compare.STATE, RunObserver.NONE);
         assertThatThrownBy(() -> planned.execute(start(planned, failsOnce)))
                 .isInstanceOf(UnshrunkFailure.class)
                 .hasMessageStartingWith("The same steps do not always fail");

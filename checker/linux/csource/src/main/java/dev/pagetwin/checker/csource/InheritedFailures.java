@@ -4,7 +4,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.RaceSweep;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -112,7 +112,7 @@ public final class InheritedFailures {
         List<Op> steps = new ArrayList<>(ops.subList(0, ops.size() - 1));
         // Run the earlier steps without their races, to get the state before the last step.
         steps.replaceAll(Raced::without);
-        LiveRun run = new LiveRun(new Twin(bounds, base, compare, Observer.NONE));
+        LiveRun run = new LiveRun(new Twin(bounds, base, compare, RunObserver.NONE));
         steps.forEach(run::take);
         if (run.hasFailed()) {
             return false;

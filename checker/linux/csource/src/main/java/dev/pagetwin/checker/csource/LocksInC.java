@@ -3,7 +3,7 @@ package dev.pagetwin.checker.csource;
 import dev.pagetwin.checker.csource.wasm.Trap;
 import dev.pagetwin.checker.model.guard.LockOrderWords;
 import dev.pagetwin.checker.model.guard.LockRules;
-import dev.pagetwin.checker.model.guard.LockRules.Taken;
+import dev.pagetwin.checker.model.guard.LockRules.LockAcquisition;
 import java.util.function.IntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -60,7 +60,7 @@ final class LocksInC {
             }
             throw new Trap("deadlock: takes " + describeCallSite(readCString, callSite) + ", which it holds already");
         }
-        Taken request = new Taken(address, callSite, isReadLock);
+        LockAcquisition request = new LockAcquisition(address, callSite, isReadLock);
         if (isTrylock && !isInspection && isHeldByAnotherTask(address, request)) {
             return false;
         }
@@ -79,7 +79,7 @@ final class LocksInC {
     }
 
     /** Whether the test pretends that another task holds the lock, in order to make a trylock fail. */
-    private boolean isHeldByAnotherTask(int address, Taken request) {
+    private boolean isHeldByAnotherTask(int address, LockAcquisition request) {
         return address != RCU_ADDRESS && rules.isBusy(request);
     }
 

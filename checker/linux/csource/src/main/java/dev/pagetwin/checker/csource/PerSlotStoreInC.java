@@ -6,7 +6,7 @@ import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.path.shared.Paths;
@@ -43,7 +43,7 @@ final class PerSlotStoreInC extends StoreInC {
     static boolean passesTrial(SourceCompiler compiler) {
         Bounds bounds = Presets.family("fork+swapoff").get(0).bounds();
         PerSlotStoreInC store = new PerSlotStoreInC(compiler);
-        Twin twin = new Twin(bounds, Reference.boot(bounds, store, Paths.REFERENCE), Compare.STATE, Observer.NONE);
+        Twin twin = new Twin(bounds, Reference.boot(bounds, store, Paths.REFERENCE), Compare.STATE, RunObserver.NONE);
         Random random = new Random(1);
         for (int i = 0; i < TRIAL_STEPS; i++) {
             List<Op> enabled = Ops.enabled(twin.machine());

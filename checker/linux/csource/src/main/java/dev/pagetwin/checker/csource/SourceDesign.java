@@ -183,7 +183,7 @@ public final class SourceDesign implements Design {
 
     /** Whether the design only handles tags, and has no page table code. */
     @Override
-    public boolean isStore() {
+    public boolean onlyStoresSwapTags() {
         return tablesCompiler == null;
     }
 
@@ -294,13 +294,13 @@ public final class SourceDesign implements Design {
 
     /** Short phrases for what a PASS has not tested. */
     @Override
-    public List<String> reservations() {
+    public List<String> notTestedRemarks() {
         return coverage.report().reservations();
     }
 
     /** Why the runs so far leave the patch untested; empty if every branch that it changes ran. */
     @Override
-    public List<String> untested() {
+    public List<String> untestedParts() {
         if (inheritedFailures == null || inheritedFailures.names().isEmpty()) {
             return coverage.report().untested();
         }

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
@@ -71,7 +71,7 @@ final class SuspectLines {
     }
 
     private void runFailingTrace(List<Op> ops) {
-        Twin twin = new Twin(bounds, design, compare, Observer.NONE);
+        Twin twin = new Twin(bounds, design, compare, RunObserver.NONE);
         for (Op op : ops) {
             if (passes(twin, op)) {
                 recordPassing(op);
@@ -104,7 +104,7 @@ final class SuspectLines {
     private void runRandomTests() {
         Generator generator = new Generator(new Preset("any", "all operations", bounds, Preset.MORE, Set.of()));
         for (int seed = 0; seed < RANDOM_RUNS; seed++) {
-            Twin twin = new Twin(bounds, design, compare, Observer.NONE);
+            Twin twin = new Twin(bounds, design, compare, RunObserver.NONE);
             Generator.RandomRun steps = generator.randomRun(seed);
             for (int i = 0; i < STEPS_PER_RUN; i++) {
                 Op op = steps.next(twin.machine());

@@ -138,7 +138,7 @@ class HooksInCTest {
         SourceDesign design = compile(STORE);
 
         assertThat(search(design)).isNull();
-        assertThat(design.reservations()).contains("left to the harness: saving a folio page by page and 1 more");
+        assertThat(design.notTestedRemarks()).contains("left to the harness: saving a folio page by page and 1 more");
     }
 
     @ParameterizedTest
@@ -209,13 +209,13 @@ class HooksInCTest {
                 void new_declared(void) { }
                 """));
         assertThat(search(design)).isNull();
-        assertThat(design.reservations()).anyMatch(item -> item.contains("mine.h"));
+        assertThat(design.notTestedRemarks()).anyMatch(item -> item.contains("mine.h"));
     }
 
     @Test
     void aFileThatIsBuiltInPartIsNamed() throws Exception {
         SourceDesign design = compile(STORE + "void other(void)\n{\n\tunknown_t value;\n}\n");
 
-        assertThat(design.reservations()).anyMatch(item -> item.startsWith("store.c does not compile as a whole"));
+        assertThat(design.notTestedRemarks()).anyMatch(item -> item.startsWith("store.c does not compile as a whole"));
     }
 }

@@ -129,10 +129,10 @@ class TablesInCTest {
         SourceDesign design = compile(Map.of());
         PageTables tables = tablesOf(design);
         tables.setAll(0, Ids.vpn(0), PteCodec.withCont(PRESENT), 1);
-        assertThat(design.reservations()).noneMatch(item -> item.contains("harness"));
+        assertThat(design.notTestedRemarks()).noneMatch(item -> item.contains("harness"));
 
         assertThat(tables.getAndClear(0, Ids.vpn(0))).isEqualTo(PteCodec.withCont(PRESENT));
-        assertThat(design.reservations()).contains("left to the harness: TLB flushes");
+        assertThat(design.notTestedRemarks()).contains("left to the harness: TLB flushes");
     }
 
     @Test
@@ -163,9 +163,9 @@ class TablesInCTest {
         tables.get(0, Ids.vpn(0));
 
         if (reason == null) {
-            assertThat(design.untested()).isEmpty();
+            assertThat(design.untestedParts()).isEmpty();
         } else {
-            assertThat(design.untested()).anyMatch(line -> line.endsWith(reason));
+            assertThat(design.untestedParts()).anyMatch(line -> line.endsWith(reason));
         }
     }
 

@@ -89,7 +89,7 @@ public record Counterexample(
             if (immediate != null) {
                 return immediate;
             }
-            Harm risk = ImpactRun.risk(cex.bounds(), design, cex.compare(), cex.ops());
+            Harm risk = ImpactRun.findRisk(cex.bounds(), design, cex.compare(), cex.ops());
             return risk == null ? null : new End(List.of(), risk);
         }
 

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.cex;
 
 import dev.pagetwin.checker.model.twin.harm.Harm;
-import dev.pagetwin.checker.model.twin.harm.Stores;
+import dev.pagetwin.checker.model.twin.harm.StoreHistory;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.regex.Matcher;
@@ -23,14 +23,14 @@ public final class HarmReader {
         Matcher read = WRONG_READ.matcher(words);
         int page = read.matches() ? Integer.parseInt(String.valueOf(read.group(3))) : Va.MAX;
         if (page < Va.MAX) {
-            Stores.Kind kind = "tags".equals(read.group(2)) ? Stores.Kind.TAGS : Stores.Kind.DATA;
+            StoreHistory.Kind kind = "tags".equals(read.group(2)) ? StoreHistory.Kind.TAGS : StoreHistory.Kind.DATA;
 
             return new Harm.WrongRead(property, kind, process(words.charAt(0)), Va.of(page));
         }
         if (words.startsWith(Harm.LeakedTags.PREFIX)) {
             return new Harm.LeakedTags(property, words.substring(Harm.LeakedTags.PREFIX.length()));
         }
-        String[] eventAndConsequence = words.split(Harm.Event.SO, 2);
+        String[] eventAndConsequence = words.split(Harm.Event.CONSEQUENCE_SEPARATOR, 2);
         String event = eventAndConsequence[0];
         String consequence = eventAndConsequence.length == 1 ? "" : eventAndConsequence[1];
         Matcher letter = PROCESS.matcher(event);

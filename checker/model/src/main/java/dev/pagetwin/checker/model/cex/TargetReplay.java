@@ -35,7 +35,7 @@ public record TargetReplay(
         LiveRun run;
         try {
             run = LiveRun.boot(bounds, design, effectiveCompare)
-                    .replaying(cex.allSteps().size());
+                    .preparedForReplay(cex.allSteps().size());
         } catch (NotApplicable reason) {
             return new TargetReplay(null, reason.getMessage(), null);
         }

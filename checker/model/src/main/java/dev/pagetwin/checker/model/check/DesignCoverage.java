@@ -43,7 +43,7 @@ public final class DesignCoverage {
 
     /** A result for what the design needs for a PASS and did not get; none if nothing is missing. */
     public static List<TestResult> gapResults(Design design) {
-        List<String> untested = design.untested();
+        List<String> untested = design.untestedParts();
         if (untested.isEmpty()) {
             return List.of();
         }
@@ -52,7 +52,7 @@ public final class DesignCoverage {
 
     /** The design's gaps after a search of all presets that has found no failure. */
     public static List<String> untestedByFullSearch(Design design) {
-        List<String> untested = new ArrayList<>(design.untested());
+        List<String> untested = new ArrayList<>(design.untestedParts());
         design.knownBugs().forEach(bug -> untested.add("no run has reproduced " + bug));
         return untested;
     }
@@ -63,7 +63,7 @@ public final class DesignCoverage {
         for (int i = results.size() - 1; i >= 0; i--) {
             TestResult result = results.get(i);
             if (result.isInconclusive() && result.name().equals(RESULT_NAME)) {
-                results.set(i, result.withDetail(String.join("\n", design.remedy())));
+                results.set(i, result.withDetail(String.join("\n", design.adviceForUntestedParts())));
                 break;
             }
         }

@@ -152,7 +152,7 @@ public record ExhaustiveCheck(
                 cex,
                 cexFileName,
                 notSearched,
-                design.untested());
+                design.untestedParts());
         RunResult result = new RunResult(
                 testResults(report, cex, writer, context),
                 verbose ? report.verboseLines() : summary.briefLines(report, tableNotes),

@@ -64,7 +64,7 @@ final class ExhaustiveSummary {
                 .add(Heading.NOT_TESTED, ScopeSummary.REAL_LINUX)
                 .add(Heading.NOT_TESTED, "larger machines, and other combinations of features")
                 // Reservations are the parts of the design that were not checked.
-                .add(Heading.NOT_TESTED, design.reservations())
+                .add(Heading.NOT_TESTED, design.notTestedRemarks())
                 .add(
                         Heading.NOT_TESTED,
                         DesignCoverage.skippedRunsLine(DesignPresets.skipReasons(plan.selectedPresets(), design)));

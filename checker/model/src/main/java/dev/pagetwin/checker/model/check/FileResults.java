@@ -70,7 +70,7 @@ public final class FileResults {
         skipReasons.forEach(reason -> scope.add(Heading.NOT_TESTED, "skipped: " + reason));
         List<String> notes = new ArrayList<>();
         for (Design design : designs) {
-            scope.add(Heading.NOT_TESTED, design.reservations());
+            scope.add(Heading.NOT_TESTED, design.notTestedRemarks());
             notes.addAll(design.notes());
         }
         List<String> summary = scope.linesAboveVerdict(conclusion, LINES_OF_FILE, "--json");

@@ -199,7 +199,7 @@ public final class RandomCheck {
 
         boolean searchedEverything = settings.presets().isEmpty() && failure == null;
         // Some parts of a design can be called untested only after a search of all presets.
-        List<String> untested = searchedEverything ? DesignCoverage.untestedByFullSearch(design) : design.untested();
+        List<String> untested = searchedEverything ? DesignCoverage.untestedByFullSearch(design) : design.untestedParts();
         RandomCheckSummary summary =
                 new RandomCheckSummary(design, /* isUserDesign= */ userDesign != null, selectedPresets);
         CheckReport report = new CheckReport(

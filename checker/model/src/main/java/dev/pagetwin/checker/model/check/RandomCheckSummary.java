@@ -52,7 +52,7 @@ record RandomCheckSummary(Design design, boolean isUserDesign, List<Preset> sele
         scope.add(Heading.REVIEW, DesignCoverage.reviewNotes(report.coverage().forReview()))
                 .add(Heading.NOTE, notesOnOtherChoices(report.coverage()))
                 // Reservations are the parts of the design that were not checked.
-                .add(Heading.NOT_TESTED, design.reservations())
+                .add(Heading.NOT_TESTED, design.notTestedRemarks())
                 .add(Heading.NOT_TESTED, leftOut)
                 .add(Heading.NOT_TESTED, DesignCoverage.skippedRunsLine(inapplicable))
                 // The probe measures which parts of the design's own code have run.

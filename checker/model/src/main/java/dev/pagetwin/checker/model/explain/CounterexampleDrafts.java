@@ -119,7 +119,7 @@ public final class CounterexampleDrafts {
         try {
             return Minimiser.minimise(bounds, ops, identity, list -> Run.of(bounds, design, compare, list), budget);
         } catch (NoFailureToShrink e) {
-            throw design.notRepeated();
+            throw design.exceptionForUnrepeatedFailure();
         }
     }
 
@@ -141,7 +141,7 @@ public final class CounterexampleDrafts {
      */
     static Divergence requireFailure(@Nullable Divergence replayed, Design design) {
         if (replayed == null) {
-            throw design.notRepeated();
+            throw design.exceptionForUnrepeatedFailure();
         }
         return replayed;
     }

@@ -133,7 +133,7 @@ public final class ExhaustiveTraceSimplifier {
                     ReplayCost.shrinkBudget(bounds, ops.size()),
                     maxSteps);
         } catch (NoFailureToShrink e) {
-            throw design.notRepeated();
+            throw design.exceptionForUnrepeatedFailure();
         }
     }
 }

@@ -112,7 +112,7 @@ final class HarmSearch {
         Run run = runForShrinker(ops);
         Divergence harm = run.divergence();
         if (harm == null) {
-            throw design.notRepeated();
+            throw design.exceptionForUnrepeatedFailure();
         }
         Run shrunk = Minimiser.minimise(
                         cex.bounds(),
@@ -124,7 +124,7 @@ final class HarmSearch {
                 .run();
         End end = End.afterFurtherSteps(cex, design, shrunk.ops());
         if (end == null) {
-            throw design.notRepeated();
+            throw design.exceptionForUnrepeatedFailure();
         }
         return end;
     }

@@ -46,7 +46,7 @@ final class ActionTable {
             }
         }
         ops = allOps.toArray(Op[]::new);
-        bindings = allOps.stream().map(Binding::of).toArray(Binding[]::new);
+        bindings = allOps.stream().map(Binding::forOperation).toArray(Binding[]::new);
         kinds = kindOfOp.stream().mapToInt(Integer::intValue).toArray();
         onlyObserves = new boolean[bindings.length];
         finishes = new boolean[bindings.length];

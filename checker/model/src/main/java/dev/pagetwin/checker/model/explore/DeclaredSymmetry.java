@@ -6,7 +6,7 @@ import dev.pagetwin.checker.model.explore.encoding.FolioPermutations;
 import dev.pagetwin.checker.model.explore.encoding.IdKinds;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
@@ -92,8 +92,8 @@ final class DeclaredSymmetry {
     private List<RecordedStep> runAndRecord(List<Op> prefix, List<Op> ops) {
         Kernel kernel = design.boot(bounds);
         // A Twin takes each step on both the specification and the design, and compares them.
-        Twin twin = new Twin(bounds, kernel, question.compare(), Observer.NONE);
-        LiveRun run = new LiveRun(twin).withShortcuts();
+        Twin twin = new Twin(bounds, kernel, question.compare(), RunObserver.NONE);
+        LiveRun run = new LiveRun(twin).skippingInvariantsWhileEqual();
         prefix.forEach(run::take);
         List<RecordedStep> recorded = new ArrayList<>();
         for (int step = 0; step < ops.size() && !run.hasFailed(); step++) {

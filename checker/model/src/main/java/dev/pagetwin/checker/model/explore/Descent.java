@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.explore;
 
 import dev.pagetwin.checker.model.explore.engine.Sink;
 import dev.pagetwin.checker.model.twin.LivenessCheck;
-import dev.pagetwin.checker.model.twin.steps.Remaining;
+import dev.pagetwin.checker.model.twin.steps.RemainingWork;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.op.catalog.Finishing;
@@ -12,7 +12,7 @@ import dev.pagetwin.spec.op.catalog.Teardown;
  * Proves cheaply, during the search, that most states can make progress: their calls can finish, and then all memory
  * can be freed. The direct test, {@link LivenessCheck}, is a small search of its own for each state.
  *
- * <p>The proof uses a measure, {@link Remaining#total}, of the work and resources left in a state. A state is fine if
+ * <p>The proof uses a measure, {@link RemainingWork#distanceToEndOfTeardown}, of the work and resources left in a state. A state is fine if
  * one of its transitions lowers the measure: a {@link Finishing} step or, on an idle machine, a step of
  * {@link Teardown}. The search visits that successor too (or an equivalent one), and examines it in the same way. The
  * measure cannot fall forever, so each such chain ends in a state without such a transition. Only those states get the
@@ -37,8 +37,8 @@ final class Descent {
 
     /** Starts on the transitions of a state, and counts which property it tests. */
     void begin(Machine state, Sink sink) {
-        remaining = Remaining.total(state);
-        idle = Remaining.work(state) == 0;
+        remaining = RemainingWork.distanceToEndOfTeardown(state);
+        idle = RemainingWork.stepsUntilIdle(state) == 0;
         found = false;
         sink.count(CoverageCounters.liveness(idle ? Liveness.TEARDOWN_FREES_ALL : Liveness.CALLS_FINISH));
     }
@@ -50,7 +50,7 @@ final class Descent {
         }
         boolean mayLowerMeasure = idle ? actionTable.tearsDown(action) : actionTable.finishes(action);
         if (mayLowerMeasure) {
-            found = Remaining.total(after) < remaining && Finishing.counts(actionTable.op(action), before);
+            found = RemainingWork.distanceToEndOfTeardown(after) < remaining && Finishing.counts(actionTable.op(action), before);
         }
     }
 

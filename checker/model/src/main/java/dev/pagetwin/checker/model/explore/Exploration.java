@@ -64,7 +64,7 @@ public final class Exploration {
             return of(question.trusting(false), options, searcher);
         } catch (TraceNotRepeated e) {
             Design design = question.design();
-            throw design == null ? e : design.notRepeated();
+            throw design == null ? e : design.exceptionForUnrepeatedFailure();
         }
         return new ExplorationResult(
                 question, outcome, failingSteps(model, outcome), peakBytes.get(), System.nanoTime() - startNanos);

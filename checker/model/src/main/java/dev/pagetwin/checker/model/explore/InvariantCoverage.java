@@ -42,7 +42,7 @@ final class InvariantCoverage {
      */
     List<String> judge(Machine m) {
         for (int i = 0; i < preconditionsBefore.length; i++) {
-            preconditionsBefore[i] = stateOracle.preconditions(i);
+            preconditionsBefore[i] = stateOracle.preconditionHits(i);
         }
         return stateOracle.brokenStateInvariants(m);
     }
@@ -57,7 +57,7 @@ final class InvariantCoverage {
         countIf(meeting.happensIn(m), CoverageCounters.TOGETHER, sink);
         countIf(widening != null && widening.isReachedIn(m), CoverageCounters.WIDE, sink);
         for (int i = 0; i < preconditionsBefore.length; i++) {
-            boolean preconditionHeld = stateOracle.preconditions(i) > preconditionsBefore[i];
+            boolean preconditionHeld = stateOracle.preconditionHits(i) > preconditionsBefore[i];
             countIf(preconditionHeld, /* counter= */ i, sink);
         }
         races.count(m, sink);

@@ -60,9 +60,9 @@ abstract class MachineExpander implements Expander {
         if (stall == null) {
             return;
         }
-        if (!stall.proven()) {
+        if (!stall.isProven()) {
             sink.count(CoverageCounters.PROGRESS_UNDECIDED);
-        } else if (question.wanted().test(stall.at(loaded.depth()))) {
+        } else if (question.wanted().test(stall.toDivergence(loaded.depth()))) {
             sink.stalls(stall.text());
         } else {
             sink.count(CoverageCounters.UNWANTED);

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.model.explore.engine.Sink;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Implementation;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.QuickChecks;
 import dev.pagetwin.checker.model.twin.Stall;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -74,9 +74,9 @@ final class PairExpander extends MachineExpander {
         Bounds bounds = question.preset().bounds();
         this.design = design;
         Kernel bootedKernel = design.boot(bounds);
-        Twin start = new Twin(bounds, bootedKernel, question.compare(), Observer.NONE);
+        Twin start = new Twin(bounds, bootedKernel, question.compare(), RunObserver.NONE);
         this.bootMachine = start.machine();
-        this.allowsRefinement = question.compare().refines();
+        this.allowsRefinement = question.compare().permitsDesignChoices();
         this.impl = start.implementation();
         this.quick = new QuickChecks(impl);
         this.kernel = new LoadedKernel(bootedKernel);
@@ -172,7 +172,7 @@ final class PairExpander extends MachineExpander {
      */
     private void countDesignConditions(Sink sink) {
         int counter = CoverageCounters.SOMETIMES;
-        for (boolean holds : impl.ownProperties().reached(loaded.machine()).values()) {
+        for (boolean holds : impl.ownProperties().conditionsReached(loaded.machine()).values()) {
             if (holds) {
                 sink.count(counter);
             }
@@ -185,7 +185,7 @@ final class PairExpander extends MachineExpander {
     @Nullable
     Stall stall() {
         kernel.restore();
-        return impl.stall();
+        return impl.findStall();
     }
 
     /**
@@ -205,7 +205,7 @@ final class PairExpander extends MachineExpander {
         }
         // If the batch has failed but no single operation does, the design is not deterministic.
         if (!foundMismatch) {
-            throw design.notRepeated();
+            throw design.exceptionForUnrepeatedFailure();
         }
         kernel.restore();
     }
@@ -224,9 +224,9 @@ final class PairExpander extends MachineExpander {
         Outcome spec = op.step(loaded.machine());
         // Run the step on the implementation, and check its result and its hardware events. If they are correct, this
         // gives a bit mask of the monitors (rules about hardware events) that have applied.
-        int appliedMonitors = quick.step(actionTable.get(action), op, loaded.machine(), spec.result());
+        int appliedMonitors = quick.runAndCheckEvents(actionTable.get(action), op, loaded.machine(), spec.result());
         if (!loaded.isTakingVariant()) {
-            allocationsOfAction = impl.allocations();
+            allocationsOfAction = impl.allocationsOfLastStep();
         }
         // Find the races now, before further steps overwrite the record of this step.
         RacedSteps.OpenRaces races = racedSteps.racesOfLastStep();
@@ -285,7 +285,7 @@ final class PairExpander extends MachineExpander {
     private int countAllocationsOf(int action, Op save) {
         kernel.restore();
         kernel.setMayHaveChanged(true);
-        quick.step(actionTable.get(action), save, loaded.machine(), save.step(loaded.machine()).result());
-        return impl.allocations();
+        quick.runAndCheckEvents(actionTable.get(action), save, loaded.machine(), save.step(loaded.machine()).result());
+        return impl.allocationsOfLastStep();
     }
 }

@@ -55,7 +55,7 @@ final class PairStepJudge {
     PairStepJudge(PairSearchParts search, Design design, PairEmitter emitter) {
         this.question = search.question();
         this.design = design;
-        this.allowsRefinement = question.compare().refines();
+        this.allowsRefinement = question.compare().permitsDesignChoices();
         this.actionTable = search.actionTable();
         this.loaded = search.loaded();
         this.kernel = search.kernel();
@@ -95,7 +95,7 @@ final class PairStepJudge {
         Machine spec = allowed.machine();
         // Where the specification leaves a choice, follow the design. The result is spec itself if the design has
         // chosen alike, a changed copy if it has chosen differently, and null if the design throws.
-        Machine next = quick.adopted(spec);
+        Machine next = quick.withSpreadDirtyBits(spec);
         if (next == null) {
             return false;
         }
@@ -180,7 +180,7 @@ final class PairStepJudge {
         }
         // The quick checks have refused the step. If it now passes, the design is not deterministic.
         if (divergence == null) {
-            throw design.notRepeated();
+            throw design.exceptionForUnrepeatedFailure();
         }
         if (question.wanted().test(divergence)) {
             sink.broken(action, divergence.failure().verdict());
@@ -193,11 +193,11 @@ final class PairStepJudge {
 
     /** Counts and emits a step that only refinement accepts, and returns the kernel to the loaded state. */
     private void acceptRefined(int action, JudgedStep refined, @Nullable Machine refusedState, Sink sink) {
-        CoverageCounters.countMonitors(oracleOfChecker.monitorsMet(), sink);
+        CoverageCounters.countMonitors(oracleOfChecker.appliedMonitors(), sink);
         if (!loaded.isTakingVariant()) {
             progressProof.see(loaded.machine(), action, refined.outcome().machine());
         }
-        if (refined.differs()) {
+        if (refined.differsFromReference()) {
             sink.count(CoverageCounters.DIFFERING);
         }
         Snapshot snapshot = kernel.currentSnapshot();
@@ -206,7 +206,7 @@ final class PairStepJudge {
         emitter.emitWithoutCaching(action, sink);
         if (refusedState != null && implementationMatches(refusedState)) {
             // The quick checks now accept what they refused: the design has given two answers in one state.
-            throw design.notRepeated();
+            throw design.exceptionForUnrepeatedFailure();
         }
         kernel.restore();
     }

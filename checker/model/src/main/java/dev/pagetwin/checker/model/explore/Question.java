@@ -89,6 +89,6 @@ public record Question(
 
     /** The design's own conditions that the search must reach. */
     public List<String> sometimes() {
-        return design == null ? List.of() : design.sometimes();
+        return design == null ? List.of() : design.conditionsToReach();
     }
 }

@@ -132,14 +132,14 @@ final class RacedSteps {
      * Runs the action with the race before its first PTE write, then before its second, and so on until the operation
      * ends before the race. Then does the same for its PTE reads. Passes each run to {@code judgeRun}.
      */
-    private void runAtEachMoment(int action, PteRace race, BiConsumer<Raced, QuickChecks.Race> judgeRun) {
+    private void runAtEachMoment(int action, PteRace race, BiConsumer<Raced, QuickChecks.RacedStepResult> judgeRun) {
         for (boolean beforeWrite : List.of(true, false)) {
             boolean hasRacedWithinOperation = true;
             for (int accessNumber = 1; hasRacedWithinOperation; accessNumber++) {
                 Raced op = new Raced(actionTable.op(action), race.at(beforeWrite, accessNumber));
                 loaded.beginVariant(op);
                 kernel.restore();
-                QuickChecks.Race run = quick.race(op, loaded.machine());
+                QuickChecks.RacedStepResult run = quick.runWithRace(op, loaded.machine());
                 judgeRun.accept(op, run);
                 hasRacedWithinOperation = run.overlapped();
             }
@@ -154,12 +154,12 @@ final class RacedSteps {
      * specification allows for this race.
      */
     private void judgeLoadOrStore(
-            int action, Raced op, PteRace race, QuickChecks.Race run, Set<RaceEffect> seenEffects, Sink sink) {
-        if (run.monitorsMet() == QuickChecks.WRONG) {
+            int action, Raced op, PteRace race, QuickChecks.RacedStepResult run, Set<RaceEffect> seenEffects, Sink sink) {
+        if (run.appliedMonitors() == QuickChecks.WRONG) {
             judge.judgeInFull(action, sink);
             return;
         }
-        HardwareEvent.Marked mark = run.mark();
+        HardwareEvent.Marked mark = run.hardwareUpdate();
         if (mark == null) {
             return;
         }
@@ -169,7 +169,7 @@ final class RacedSteps {
         }
         for (Outcome allowed : race.outcomes(loaded.machine(), mark.contiguous(), op::apply)) {
             if (allowed.result().equals(run.result()) && judge.emitIfQuickChecksPass(action, allowed, sink)) {
-                CoverageCounters.countMonitors(run.monitorsMet(), sink);
+                CoverageCounters.countMonitors(run.appliedMonitors(), sink);
                 return;
             }
             judge.forgetRefusedState();
@@ -185,8 +185,8 @@ final class RacedSteps {
         IntArrayList monitorsOfRuns = new IntArrayList();
         for (PteRace reader : readers) {
             runAtEachMoment(action, reader, (op, run) -> {
-                monitorsOfRuns.add(run.monitorsMet());
-                if (run.monitorsMet() == QuickChecks.WRONG) {
+                monitorsOfRuns.add(run.appliedMonitors());
+                if (run.appliedMonitors() == QuickChecks.WRONG) {
                     judge.judgeInFull(action, sink);
                 }
             });

@@ -29,7 +29,7 @@ final class SpecExpander extends MachineExpander {
     @Override
     @Nullable
     Stall stall() {
-        return liveness.check(loaded.machine());
+        return liveness.findStall(loaded.machine());
     }
 
     @Override

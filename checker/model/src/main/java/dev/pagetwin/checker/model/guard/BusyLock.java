@@ -33,7 +33,7 @@ public final class BusyLock {
     }
 
     /** Runs a step with this race, and returns its result. */
-    public static long during(LockRace race, StepListener listener, LongSupplier step) {
+    public static long runStepWithRace(LockRace race, StepListener listener, LongSupplier step) {
         IN_STEP.set(new BusyLock(race, listener));
         try {
             return step.getAsLong();
@@ -43,7 +43,7 @@ public final class BusyLock {
     }
 
     /** Counts a trylock of a lock that another task could hold. Returns whether the trylock fails. */
-    static boolean failsTry(Object lock, Supplier<String> name) {
+    static boolean failsTrylock(Object lock, Supplier<String> name) {
         BusyLock other = IN_STEP.get();
         if (other == null) {
             return false;
@@ -56,7 +56,7 @@ public final class BusyLock {
     }
 
     /** The step has got this lock, so the other CPU has released it. */
-    static void taken(Object lock) {
+    static void noteAcquisition(Object lock) {
         BusyLock other = IN_STEP.get();
         if (other != null && lock.equals(other.held)) {
             other.held = null;

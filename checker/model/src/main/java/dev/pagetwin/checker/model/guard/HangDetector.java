@@ -38,7 +38,7 @@ public final class HangDetector {
     private static final HangDetector OF_FIRST_THREAD = new HangDetector();
 
     /** What is left of the step's budget. Negative if it is used up, or if an abort is in progress. */
-    private long left = MIN_BUDGET;
+    private long remainingBudget = MIN_BUDGET;
 
     private long budget = MIN_BUDGET;
 
@@ -69,12 +69,12 @@ public final class HangDetector {
     }
 
     /** Resets the budget for code that runs without a kernel, such as a constructor. */
-    public static void begin() {
+    public static void resetBudget() {
         ofThread().reset(MIN_BUDGET);
     }
 
     /** Resets the budget for a new step in a kernel of this size. */
-    public static void begin(Geometry geometry) {
+    public static void resetBudget(Geometry geometry) {
         long pages = (long) geometry.slots() + geometry.frames();
         long perPage = (long) PER_GRANULE * geometry.granules() + PER_PAIR_OF_PAGES * pages;
         ofThread().reset(Math.min(MIN_BUDGET + pages * perPage, MAX_BUDGET));
@@ -82,7 +82,7 @@ public final class HangDetector {
 
     private void reset(long newBudget) {
         budget = newBudget;
-        left = newBudget;
+        remainingBudget = newBudget;
         pendingAbort = null;
     }
 
@@ -93,7 +93,7 @@ public final class HangDetector {
      */
     public static void count() {
         if (ofThread().chargeAndCheckExceeded(1)) {
-            throw hang();
+            throw abortAsHang();
         }
     }
 
@@ -102,7 +102,7 @@ public final class HangDetector {
      * throws.
      */
     public static void charge(int counts) {
-        ofThread().left -= counts;
+        ofThread().remainingBudget -= counts;
     }
 
     /**
@@ -113,18 +113,18 @@ public final class HangDetector {
      */
     public static void allocate(int elements) {
         if (elements >= ELEMENTS_PER_COUNT && ofThread().chargeAndCheckExceeded(elements / ELEMENTS_PER_COUNT)) {
-            throw fail("allocates too much memory in");
+            throw abortAsFailure("allocates too much memory in");
         }
     }
 
     private boolean chargeAndCheckExceeded(int counts) {
-        left -= counts;
-        return left < 0;
+        remainingBudget -= counts;
+        return remainingBudget < 0;
     }
 
     /** Aborts a hook that would run or wait for ever. */
-    public static RuntimeException hang() {
-        return fail("does not return from");
+    public static RuntimeException abortAsHang() {
+        return abortAsFailure("does not return from");
     }
 
     /**
@@ -132,7 +132,7 @@ public final class HangDetector {
      *
      * @param problem the start of the message, such as "does not return from". The hook's name is appended
      */
-    public static RuntimeException fail(String problem) {
+    public static RuntimeException abortAsFailure(String problem) {
         return abort(new Hang(problem + " " + runningHookName()));
     }
 
@@ -147,7 +147,7 @@ public final class HangDetector {
         Throwable first = Objects.requireNonNullElse(detector.pendingAbort, reason);
         detector.pendingAbort = first;
         // A negative budget makes every further count() throw again.
-        detector.left = -1;
+        detector.remainingBudget = -1;
         throw CaughtExceptions.rethrow(first);
     }
 

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.guard;
 
 import dev.pagetwin.checker.model.guard.LockRules.Order;
-import dev.pagetwin.checker.model.guard.LockRules.Taken;
+import dev.pagetwin.checker.model.guard.LockRules.LockAcquisition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -19,17 +19,17 @@ final class LockOrderGraph {
     private final List<Order> orders = new ArrayList<>();
 
     /** Whether an order with these locks is recorded, whichever source lines have taken them. */
-    boolean contains(List<Taken> held, Taken next) {
+    boolean contains(List<LockAcquisition> held, LockAcquisition next) {
         return orders.stream().anyMatch(known -> hasSameLocks(known, held, next));
     }
 
-    private static boolean hasSameLocks(Order known, List<Taken> held, Taken next) {
+    private static boolean hasSameLocks(Order known, List<LockAcquisition> held, LockAcquisition next) {
         if (!known.next().lock().equals(next.lock()) || known.held().size() != held.size()) {
             return false;
         }
         for (int i = 0; i < held.size(); i++) {
-            Taken heldThen = known.held().get(i);
-            Taken heldNow = held.get(i);
+            LockAcquisition heldThen = known.held().get(i);
+            LockAcquisition heldNow = held.get(i);
             if (!heldThen.lock().equals(heldNow.lock()) || heldThen.shared() != heldNow.shared()) {
                 return false;
             }
@@ -73,8 +73,8 @@ final class LockOrderGraph {
 
     /** Whether two orders hold the same lock, and not both as readers. Two tasks then cannot run them at once. */
     private static boolean excludeEachOther(Order first, Order second) {
-        for (Taken inFirst : first.held()) {
-            Taken inSecond = second.findHeld(inFirst.lock());
+        for (LockAcquisition inFirst : first.held()) {
+            LockAcquisition inSecond = second.findHeld(inFirst.lock());
             if (inSecond != null && !(inFirst.shared() && inSecond.shared())) {
                 return true;
             }

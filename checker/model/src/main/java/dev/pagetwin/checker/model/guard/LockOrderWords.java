@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.guard;
 
 import dev.pagetwin.checker.model.guard.LockRules.Order;
-import dev.pagetwin.checker.model.guard.LockRules.Taken;
+import dev.pagetwin.checker.model.guard.LockRules.LockAcquisition;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -37,11 +37,11 @@ public final class LockOrderWords {
     public static long[] append(long[] design, LockRules rules, Function<Object, @Nullable Long> ids) {
         Set<long[]> sorted = new TreeSet<>(Arrays::compare);
         for (Order order : rules.orders()) {
-            List<Taken> locks = new ArrayList<>(order.held());
+            List<LockAcquisition> locks = new ArrayList<>(order.held());
             locks.add(order.next());
             // The first word is the number of locks.
             LongArrayList words = LongArrayList.newListWith(locks.size());
-            for (Taken taken : locks) {
+            for (LockAcquisition taken : locks) {
                 Long id = ids.apply(taken.lock());
                 if (id != null) {
                     words.add(2 * id + (taken.shared() ? 1 : 0));
@@ -76,14 +76,14 @@ public final class LockOrderWords {
         int position = (int) words[lastWord];
         while (position < lastWord) {
             long lockCount = words[position++];
-            List<Taken> taken = new ArrayList<>();
+            List<LockAcquisition> taken = new ArrayList<>();
             for (long i = 0; i < lockCount; i++) {
                 long word = words[position++];
                 long lockId = word / 2;
                 boolean isShared = word % 2 == 1;
-                taken.add(new Taken(locks.apply(lockId), place, isShared));
+                taken.add(new LockAcquisition(locks.apply(lockId), place, isShared));
             }
-            Taken next = taken.remove(taken.size() - 1);
+            LockAcquisition next = taken.remove(taken.size() - 1);
             orders.add(new Order(taken, next));
         }
         rules.load(orders);

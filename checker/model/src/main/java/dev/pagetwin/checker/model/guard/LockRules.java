@@ -24,13 +24,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class LockRules {
     /** The locks that are held now, the outermost first. */
-    private final List<Taken> held = new ArrayList<>();
+    private final List<LockAcquisition> held = new ArrayList<>();
 
     private final LockOrderGraph orderGraph = new LockOrderGraph();
     private final OuterLocks outerLocks = new OuterLocks();
 
     /** Names a lock and the line that took it, for the message of a violation. */
-    private final Function<Taken, String> describe;
+    private final Function<LockAcquisition, String> describe;
 
     private boolean hasBeenBusy;
 
@@ -41,13 +41,13 @@ public final class LockRules {
      * @param place where the lock was taken. This class only passes the value on to its {@code describe} function
      * @param shared whether other readers may hold it too
      */
-    public record Taken(Object lock, Object place, boolean shared) {}
+    public record LockAcquisition(Object lock, Object place, boolean shared) {}
 
     /** Records that the lock {@code next} was taken while the locks in {@code held} were held, the outermost first. */
-    public record Order(List<Taken> held, Taken next) {
+    public record Order(List<LockAcquisition> held, LockAcquisition next) {
         /** The acquisition of this lock among the held ones, or null. */
         @Nullable
-        Taken findHeld(Object lock) {
+        LockAcquisition findHeld(Object lock) {
             return find(held, lock);
         }
     }
@@ -77,12 +77,12 @@ public final class LockRules {
         }
 
         /** The phrases for the orders that earlier hooks have contributed to the cycle. */
-        public List<String> earlier() {
+        public List<String> earlierOrders() {
             return cycle.stream().skip(1).toList();
         }
 
         /** The violation among an exception and its causes, or null. */
-        public static @Nullable Violation in(Throwable thrown) {
+        public static @Nullable Violation findAmongCauses(Throwable thrown) {
             Throwable cause = thrown;
             while (cause != null && !(cause instanceof Violation)) {
                 cause = cause.getCause();
@@ -99,7 +99,7 @@ public final class LockRules {
      * @param describe names a lock and the line that took it, such as {@code poolLock at Pool.java:31}; called only for
      *     a violation
      */
-    public LockRules(Function<Taken, String> describe) {
+    public LockRules(Function<LockAcquisition, String> describe) {
         this.describe = describe;
     }
 
@@ -109,7 +109,7 @@ public final class LockRules {
      * @param waits false for a trylock, which cannot deadlock
      * @throws Violation if earlier hooks have taken the locks in the opposite order
      */
-    public void acquire(Taken next, boolean waits) {
+    public void acquire(LockAcquisition next, boolean waits) {
         // Taking a lock again that is held already makes no order.
         boolean waitsUnderOtherLocks = waits && !held.isEmpty() && !holds(next.lock());
         if (waitsUnderOtherLocks && !orderGraph.contains(held, next)) {
@@ -121,7 +121,7 @@ public final class LockRules {
             orderGraph.add(newOrder);
         }
         outerLocks.noteAcquisition(next.lock(), held);
-        BusyLock.taken(next.lock());
+        BusyLock.noteAcquisition(next.lock());
         held.add(next);
     }
 
@@ -135,13 +135,13 @@ public final class LockRules {
      *   <li>This task holds one of its {@link OuterLocks} exclusively.
      * </ul>
      */
-    public boolean isBusy(Taken wanted) {
+    public boolean isBusy(LockAcquisition wanted) {
         if (!outerLocks.wasEverTaken(wanted.lock())) {
             return false;
         }
         boolean othersAreExcluded = holds(wanted.lock())
                 || holdsAny(taken -> !taken.shared() && outerLocks.isOuterLockOf(taken.lock(), wanted.lock()));
-        boolean isBusy = !othersAreExcluded && BusyLock.failsTry(wanted.lock(), () -> describe.apply(wanted));
+        boolean isBusy = !othersAreExcluded && BusyLock.failsTrylock(wanted.lock(), () -> describe.apply(wanted));
         hasBeenBusy |= isBusy;
         return isBusy;
     }
@@ -158,7 +158,7 @@ public final class LockRules {
         // The order before the first is the last.
         Order waiter = cycle.get(cycle.size() - 1);
         for (Order order : cycle) {
-            Taken outer = order.findHeld(waiter.next().lock());
+            LockAcquisition outer = order.findHeld(waiter.next().lock());
             parts.add(describe.apply(order.next()) + (outer == null ? "" : " under " + describe.apply(outer)));
             waiter = order;
         }
@@ -180,7 +180,7 @@ public final class LockRules {
     }
 
     /** Notes that these locks are no longer held. */
-    public void releaseIf(Predicate<Taken> isReleased) {
+    public void releaseIf(Predicate<LockAcquisition> isReleased) {
         if (held.removeIf(isReleased)) {
             outerLocks.noteRelease(held);
         }
@@ -190,8 +190,8 @@ public final class LockRules {
         return find(held, lock) != null;
     }
 
-    public boolean holdsAny(Predicate<Taken> kind) {
-        for (Taken taken : held) {
+    public boolean holdsAny(Predicate<LockAcquisition> kind) {
+        for (LockAcquisition taken : held) {
             if (kind.test(taken)) {
                 return true;
             }
@@ -200,8 +200,8 @@ public final class LockRules {
     }
 
     /** The acquisition of a lock in a list, or null. */
-    static @Nullable Taken find(List<Taken> locks, Object lock) {
-        for (Taken taken : locks) {
+    static @Nullable LockAcquisition find(List<LockAcquisition> locks, Object lock) {
+        for (LockAcquisition taken : locks) {
             if (taken.lock().equals(lock)) {
                 return taken;
             }

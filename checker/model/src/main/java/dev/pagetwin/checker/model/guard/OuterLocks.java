@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.guard;
 
-import dev.pagetwin.checker.model.guard.LockRules.Taken;
+import dev.pagetwin.checker.model.guard.LockRules.LockAcquisition;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -21,7 +21,7 @@ final class OuterLocks {
      * Notes that a lock is taken while others are held. The first time, all held locks become its outer locks. Each
      * later time, it loses the outer locks that are not held.
      */
-    void noteAcquisition(Object lock, List<Taken> held) {
+    void noteAcquisition(Object lock, List<LockAcquisition> held) {
         Set<Object> heldNow = new HashSet<>();
         held.forEach(taken -> heldNow.add(taken.lock()));
         Set<Object> outer = byInnerLock.computeIfAbsent(lock, newLock -> heldNow);
@@ -29,8 +29,8 @@ final class OuterLocks {
     }
 
     /** If lock A is released while B stays held, as in hand-over-hand locking, A is no longer an outer lock of B. */
-    void noteRelease(List<Taken> stillHeld) {
-        for (Taken inner : stillHeld) {
+    void noteRelease(List<LockAcquisition> stillHeld) {
+        for (LockAcquisition inner : stillHeld) {
             Set<Object> outerOfInner = byInnerLock.getOrDefault(inner.lock(), new HashSet<>());
             outerOfInner.removeIf(outer -> LockRules.find(stillHeld, outer) == null);
         }

@@ -9,5 +9,5 @@ public interface StepGuard {
      *
      * @throws LockRules.Violation if the design breaks one of the {@link LockRules}
      */
-    long inStep(LongSupplier step);
+    long runGuarded(LongSupplier step);
 }

@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>{@link #watch} runs the check on a thread of its own.
- *   <li>Each thread of the check calls {@link #follow} when it begins a boot or a step.
+ *   <li>Each thread of the check calls {@link #beginStep} when it begins a boot or a step.
  *   <li>Twice a second, the watching thread samples the stacks of those threads. If one has stayed in the same step and
  *       in the same method of the implementation for {@link #MAX_SECONDS}, the check is given up.
  * </ol>
@@ -42,13 +42,13 @@ public final class Watchdog {
     private static final InheritableThreadLocal<@Nullable Watchdog> OF_THREAD = new InheritableThreadLocal<>();
 
     /** The boot or step that each thread has begun last. */
-    private final Map<Thread, Followed> followed = new ConcurrentHashMap<>();
+    private final Map<Thread, WatchedStep> currentSteps = new ConcurrentHashMap<>();
 
     /** What the samples so far have shown of each thread. Only the watching thread uses this. */
-    private final Map<Thread, Stay> stays = new HashMap<>();
+    private final Map<Thread, StackSample> samples = new HashMap<>();
 
     /** One boot or one step. */
-    public interface Followed {
+    public interface WatchedStep {
         /**
          * Ends the check, while the thread is stuck in a method.
          *
@@ -63,7 +63,7 @@ public final class Watchdog {
      * @param frames the methods that have been on its stack all the time, outermost first
      * @param sinceNanos the thread's CPU time when it was first seen there
      */
-    private record Stay(Followed work, List<StackTraceElement> frames, long sinceNanos) {}
+    private record StackSample(WatchedStep work, List<StackTraceElement> frames, long sinceNanos) {}
 
     private Watchdog() {}
 
@@ -98,7 +98,7 @@ public final class Watchdog {
     }
 
     /** The error of a method that does not return. */
-    public static Throwable hangIn(StackTraceElement loop) {
+    public static Throwable errorForHangIn(StackTraceElement loop) {
         return new HangDetector.Hang(ENDLESS + loop.getMethodName() + " in " + loop.getFileName());
     }
 
@@ -106,34 +106,34 @@ public final class Watchdog {
      * Notes the boot or step that the current thread begins now. Steps are told apart by the identity of {@code work},
      * so each call needs a new object.
      */
-    public static void follow(Followed work) {
+    public static void beginStep(WatchedStep work) {
         Watchdog watchdog = OF_THREAD.get();
         if (watchdog != null) {
-            watchdog.followed.put(Thread.currentThread(), work);
+            watchdog.currentSteps.put(Thread.currentThread(), work);
         }
     }
 
     private void sampleAllThreads() {
-        followed.keySet().removeIf(thread -> !thread.isAlive());
-        stays.keySet().retainAll(followed.keySet());
-        followed.forEach(this::sampleThread);
+        currentSteps.keySet().removeIf(thread -> !thread.isAlive());
+        samples.keySet().retainAll(currentSteps.keySet());
+        currentSteps.forEach(this::sampleThread);
     }
 
     @SuppressWarnings("deprecation") // Java 17 has no Thread.threadId()
-    private void sampleThread(Thread thread, Followed work) {
+    private void sampleThread(Thread thread, WatchedStep work) {
         long nanos = ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId());
         List<StackTraceElement> frames = new ArrayList<>(List.of(thread.getStackTrace()));
         // Put the outermost frame first.
         Collections.reverse(frames);
-        Stay previous = stays.get(thread);
+        StackSample previous = samples.get(thread);
         List<StackTraceElement> unchangedFrames =
                 previous == null ? List.of() : commonPrefix(previous.frames(), frames);
         StackTraceElement loop = innermostOfImplementation(unchangedFrames);
         if (previous == null || previous.work() != work || loop == null) {
             // The thread has moved on, so its time starts again.
-            stays.put(thread, new Stay(work, frames, nanos));
+            samples.put(thread, new StackSample(work, frames, nanos));
         } else if (nanos - previous.sinceNanos() < TimeUnit.SECONDS.toNanos(MAX_SECONDS)) {
-            stays.put(thread, new Stay(work, unchangedFrames, previous.sinceNanos()));
+            samples.put(thread, new StackSample(work, unchangedFrames, previous.sinceNanos()));
         } else {
             work.giveUp(loop);
         }

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.preset.Preset;
@@ -47,7 +47,7 @@ public record PlannedRun(
      *
      * @throws BadInput if the design throws while it boots
      */
-    public Twin boot(Observer observer) {
+    public Twin boot(RunObserver observer) {
         return new Twin(preset.bounds(), design, compare, observer);
     }
 
@@ -58,7 +58,7 @@ public record PlannedRun(
      * @throws Unsupported if the run fails and its replay does not
      */
     public RandomSearch.@Nullable Found execute(LiveRun run) {
-        script.accept(run.withShortcuts());
+        script.accept(run.skippingInvariantsWhileEqual());
         if (!run.hasFailed()) {
             return null;
         }
@@ -68,6 +68,6 @@ public record PlannedRun(
 
     /** Like {@link #execute(LiveRun)}, on a twin of its own. */
     public RandomSearch.@Nullable Found execute() {
-        return execute(new LiveRun(boot(Observer.NONE)).limitedTo(maxSteps));
+        return execute(new LiveRun(boot(RunObserver.NONE)).limitedTo(maxSteps));
     }
 }

@@ -53,7 +53,7 @@ public record RunBatch(long seed, long first, int runs, long maxSteps) implement
             LiveRun run = new LiveRun(twin).limitedTo(Math.min(planned.maxSteps(), maxSteps - coverage.steps()));
             RandomSearch.Found failure = planned.execute(run);
             planned.design().runEnded(/* passed= */ failure == null);
-            twin.report();
+            twin.reportCoverage();
             rows.add(new PresetRow(planned.preset().name(), 1, run.ops().size(), System.nanoTime() - startNanos));
             if (failure != null && wanted.test(failure)) {
                 found = failure;

@@ -13,7 +13,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.SavesTags;
@@ -353,7 +353,7 @@ public final class RunSchedule {
                 ? DesignPresets.widened(parent.preset())
                 : parent.preset();
         Supplier<List<Op>> stepsOfParent = () -> {
-            LiveRun repetition = new LiveRun(parent.boot(Observer.NONE)).limitedTo(parent.maxSteps());
+            LiveRun repetition = new LiveRun(parent.boot(RunObserver.NONE)).limitedTo(parent.maxSteps());
             return parentScript.repeatOn(repetition);
         };
         ShortScript script =

@@ -180,12 +180,12 @@ final class ShortRunPlanner {
      * second run of such a design gets a random start whose preset swaps.
      */
     private RunStart chooseStart(List<RunStart> starts, long turn, RandomNumbers random) {
-        if (design.isStore() && turn % 2 == 1) {
+        if (design.onlyStoresSwapTags() && turn % 2 == 1) {
             List<RunStart> swapping =
                     starts.stream().filter(start -> start.swapsOut).toList();
             return random.pick(swapping.isEmpty() ? starts : swapping);
         }
-        long position = design.isStore() ? turn / 2 : turn;
+        long position = design.onlyStoresSwapTags() ? turn / 2 : turn;
         return starts.get((int) (position * PRIME_STRIDE % starts.size()));
     }
 

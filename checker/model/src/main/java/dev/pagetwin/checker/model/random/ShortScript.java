@@ -26,7 +26,7 @@ public record ShortScript(
      * run has done that.
      */
     List<Op> repeatOn(LiveRun run) {
-        takeSteps(run.withShortcuts().compareEvery(Integer.MAX_VALUE));
+        takeSteps(run.skippingInvariantsWhileEqual().compareEvery(Integer.MAX_VALUE));
         return run.ops();
     }
 

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.random;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -27,7 +27,7 @@ public final class ShorterFailure {
             PlannedRun planned = schedule.retry(number, RunBatch.seedOfRun(~seed, number));
             int cutOff = Math.min(stepLimit, planned.maxSteps());
             try {
-                LiveRun run = new LiveRun(planned.boot(Observer.NONE)).limitedTo(cutOff);
+                LiveRun run = new LiveRun(planned.boot(RunObserver.NONE)).limitedTo(cutOff);
                 RandomSearch.Found found = planned.execute(run);
                 stepsDone += Math.max(1, run.ops().size());
                 if (found != null && found.ops().size() <= stepLimit && wanted.test(found)) {

@@ -69,7 +69,7 @@ final class StressLaps {
     private static List<StressSize> sizesFor(Design design, long lap) {
         return StressSize.ofLap(lap).stream()
                 .filter(size -> design.skipReason(size.preset().bounds()) == null)
-                .filter(size -> size.fillsSwap() || !design.isStore())
+                .filter(size -> size.fillsSwap() || !design.onlyStoresSwapTags())
                 .toList();
     }
 }

@@ -31,7 +31,7 @@ public final class CexFacts {
      */
     public static List<Difference> differencesToList(Divergence divergence) {
         // If the step has thrown, the exception is the first difference. CrashPlace gives its line, or null.
-        boolean startsWithException = CrashPlace.text(divergence) != null;
+        boolean startsWithException = CrashPlace.describeThrowSite(divergence) != null;
         return divergence.differences().stream()
                 .skip(startsWithException ? 1 : 0)
                 .filter(difference -> !difference.isResult())

@@ -117,7 +117,7 @@ public final class FailureAdvice {
 
     /** A line with the place of the exception that has ended a run, without its message; none if nothing was thrown. */
     private static List<String> thrownAt(Divergence divergence) {
-        ThrowSites.ThrowSite place = CrashPlace.of(divergence);
+        ThrowSites.ThrowSite place = CrashPlace.findThrowSite(divergence);
         if (place == null) {
             return List.of();
         }

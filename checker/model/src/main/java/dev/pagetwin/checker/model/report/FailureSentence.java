@@ -5,8 +5,8 @@ import dev.pagetwin.checker.model.twin.CrashPlace;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.harm.Harm;
-import dev.pagetwin.checker.model.twin.harm.Stores;
-import dev.pagetwin.checker.model.twin.harm.Stores.Kind;
+import dev.pagetwin.checker.model.twin.harm.StoreHistory;
+import dev.pagetwin.checker.model.twin.harm.StoreHistory.Kind;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
@@ -47,14 +47,14 @@ public final class FailureSentence {
         Divergence failure = cex.divergence();
         Counterexample.Step last = cex.steps().get(cex.steps().size() - 1);
         // Collect what each process has stored, so that the sentence can say "but stored 1".
-        Stores stores = new Stores();
+        StoreHistory stores = new StoreHistory();
         cex.steps().forEach(step -> stores.add(step.op(), step.result()));
         String wrongResult = describeWrongResult(last, failure, stores);
         if (wrongResult != null) {
             return wrongResult;
         }
         Counterexample.End end = cex.end();
-        if (end != null && CrashPlace.text(failure) == null) {
+        if (end != null && CrashPlace.describeThrowSite(failure) == null) {
             return describeHarm(end, failure, stores);
         }
         return describeState(cex, Ops.kindOf(last.op()).name());
@@ -71,7 +71,7 @@ public final class FailureSentence {
                     .orElse(call + " breaks the design's invariant or promise " + String.join(", ", failure.broken()));
         }
         Difference first = failure.differences().get(0);
-        String problem = Objects.requireNonNullElse(CrashPlace.text(failure), first.impl());
+        String problem = Objects.requireNonNullElse(CrashPlace.describeThrowSite(failure), first.impl());
         return switch (failure.failure()) {
             case CRASH -> call + " goes wrong: " + problem;
             case REPRESENTATION -> call + " corrupts the kernel's state: " + problem;
@@ -84,18 +84,18 @@ public final class FailureSentence {
     }
 
     /** Describes a failing step that is a read and has returned a wrong value; null for any other step. */
-    private static @Nullable String describeWrongResult(Counterexample.Step step, Divergence failure, Stores stores) {
-        if (!(ValueText.result(failure.implResult("")) instanceof Result.Value found)
+    private static @Nullable String describeWrongResult(Counterexample.Step step, Divergence failure, StoreHistory stores) {
+        if (!(ValueText.parseResult(failure.implResult("")) instanceof Result.Value found)
                 || !(step.result() instanceof Result.Value expected)) {
             return null;
         }
         Op op = Raced.without(step.op());
         if (op instanceof Ldg ldg) {
-            boolean storedItself = stores.has(Kind.TAGS, ldg.mm(), ldg.va(), expected.value());
+            boolean storedItself = stores.hasStored(Kind.TAGS, ldg.mm(), ldg.va(), expected.value());
             return describeRead(ldg.mm(), "tag " + found.text(), ldg.va().symbol(), expected.text(), storedItself);
         }
         if (op instanceof Load load) {
-            boolean storedItself = stores.has(Kind.DATA, load.mm(), load.va(), expected.value());
+            boolean storedItself = stores.hasStored(Kind.DATA, load.mm(), load.va(), expected.value());
             return describeRead(
                     load.mm(), "the value " + found.text(), load.va().symbol(), expected.text(), storedItself);
         }
@@ -109,7 +109,7 @@ public final class FailureSentence {
                 + (storedItself ? ", but stored " : " instead of ") + expected;
     }
 
-    private static String describeHarm(Counterexample.End end, Divergence failure, Stores stores) {
+    private static String describeHarm(Counterexample.End end, Divergence failure, StoreHistory stores) {
         Harm harm = end.harm();
         if (harm instanceof Harm.LeakedTags leak) {
             return describeLeak(leak);
@@ -146,14 +146,14 @@ public final class FailureSentence {
     }
 
     /** Names the wrong and the right value; null if the counterexample does not have them. */
-    private static @Nullable String describeWithValues(Harm.WrongRead read, Difference page, Stores stores) {
+    private static @Nullable String describeWithValues(Harm.WrongRead read, Difference page, StoreHistory stores) {
         String stored = page.spec();
         String found = page.impl();
         String va = read.va().symbol();
         if (read.kind() == Kind.DATA) {
             boolean fitsInInt = stored.matches("[0-9]{1,9}");
             boolean storedItself =
-                    fitsInInt && stores.has(Kind.DATA, read.process(), read.va(), Integer.parseInt(stored));
+                    fitsInInt && stores.hasStored(Kind.DATA, read.process(), read.va(), Integer.parseInt(stored));
             return describeRead(read.process(), "the value " + found, va, stored, storedItself);
         }
         int granule = Arrays.mismatch(stored.toCharArray(), found.toCharArray());
@@ -166,7 +166,7 @@ public final class FailureSentence {
         }
         String place = stored.length() == 1 ? va : "granule " + granule + " of " + va;
         String expected = stored.substring(granule, granule + 1);
-        boolean storedItself = stores.has(Kind.TAGS, read.process(), read.va(), Integer.parseInt(expected, 16));
+        boolean storedItself = stores.hasStored(Kind.TAGS, read.process(), read.va(), Integer.parseInt(expected, 16));
         return describeRead(read.process(), "tag " + found.charAt(granule), place, expected, storedItself);
     }
 }

@@ -138,7 +138,7 @@ public record RecordedRun(
         List<String> savedTags =
                 traced.unlessItThrows(() -> savedTags(twin.implementation().hiddenState(), spec.bounds()));
         Map<String, Long> words =
-                traced.unlessItThrows(() -> twin.implementation().words(spec));
+                traced.unlessItThrows(() -> twin.implementation().rawPtesByAddress(spec));
         ImplOnlyState implOnly =
                 new ImplOnlyState(savedTags == null ? List.of() : savedTags, words == null ? Map.of() : words);
         // If both sides are equal, keep the specification's object for both. Successive states of the specification
@@ -156,7 +156,7 @@ public record RecordedRun(
         List<String> savedTags = new ArrayList<>();
         for (int slot = 0; slot < bounds.slots(); slot++) {
             StringBuilder tags = new StringBuilder();
-            boolean hasSavedTags = hiddenState.kept(slot);
+            boolean hasSavedTags = hiddenState.hasSavedTags(slot);
             for (int granule = 0; hasSavedTags && granule < bounds.granules(); granule++) {
                 tags.append(Character.forDigit(hiddenState.savedTag(slot, granule) & 0xf, 16));
             }

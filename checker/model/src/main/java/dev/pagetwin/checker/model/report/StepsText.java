@@ -54,7 +54,7 @@ public final class StepsText {
     private StepsText(Counterexample cex, List<Integer> shown) {
         this.cex = cex;
         steps = cex.allSteps();
-        firstStepOfCall = StepGroups.of(cex.bounds(), cex.allOps()).firstSteps();
+        firstStepOfCall = StepGroups.groupByCall(cex.bounds(), cex.allOps()).firstSteps();
         numberWidth = String.valueOf(steps.size()).length();
         int widestStep = shown.stream()
                 .mapToInt(number -> margin(number).length() + stepText(number).length())

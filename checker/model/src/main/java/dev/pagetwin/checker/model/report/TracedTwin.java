@@ -11,7 +11,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Stall;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.Geometry;
@@ -45,11 +45,11 @@ final class TracedTwin {
         tracer = design.probe().newTracer(bounds);
         Kernel kernel = tracer == null ? design.boot(bounds) : tracer.boot();
         geometry = kernel.geometry();
-        twin = new Twin(bounds, kernel, compare, Observer.NONE);
+        twin = new Twin(bounds, kernel, compare, RunObserver.NONE);
         run = new LiveRun(twin);
         if (tracer != null) {
             twin.implementation().setStepListener(tracer);
-            tracer.countEventsBy(twin.implementation()::loggedEvents);
+            tracer.countEventsBy(twin.implementation()::eventCount);
         } else {
             List<TracedCall> updates = hardwareUpdates;
             twin.implementation().setStepListener(new StepListener() {
@@ -78,7 +78,7 @@ final class TracedTwin {
      * @param level how much detail to record
      */
     TracedStep step(Op op, int length, CallTracer.Level level) {
-        TracedStep calls = trace(level, () -> run.replaying(length).take(op));
+        TracedStep calls = trace(level, () -> run.preparedForReplay(length).take(op));
         // A TracedStep has the step's hook calls and the checker's queries after it. A failed progress check has
         // queried the design in later states too. These queries would mislead, so they are dropped.
         return hasFailedProgressCheck() ? new TracedStep(calls.hooks(), /* queries= */ List.of()) : calls;
@@ -95,7 +95,7 @@ final class TracedTwin {
      */
     List<RecordedRun.LaterStep> repeatProgressCheck() {
         Stall stall = tracer != null && hasFailedProgressCheck()
-                ? twin.implementation().stall()
+                ? twin.implementation().findStall()
                 : null;
         if (stall == null) {
             return List.of();
@@ -126,7 +126,7 @@ final class TracedTwin {
 
     /** Runs code of a failed design for the report. Returns null if it throws, since the verdict stands either way. */
     <T extends Object> @Nullable T unlessItThrows(Supplier<T> code) {
-        HangDetector.begin(geometry);
+        HangDetector.resetBudget(geometry);
         try {
             return code.get();
         } catch (Throwable e) {

@@ -32,17 +32,17 @@ public abstract class Binding {
      *
      * @throws IllegalStateException if the operation has no matching method
      */
-    public static Binding of(Op op) {
+    public static Binding forOperation(Op op) {
         return BY_TYPE.get(Raced.without(op).getClass());
     }
 
     /** Calls the method with the operation's arguments but without its race, and returns its {@code ResultCode}. */
-    final long ask(Kernel kernel, Op op) {
-        HangDetector.begin(kernel.geometry());
+    final long callWithHangDetection(Kernel kernel, Op op) {
+        HangDetector.resetBudget(kernel.geometry());
         return call(kernel, Raced.without(op));
     }
 
-    /** Calls the method. Unlike {@link #ask}, this does not restart the {@link HangDetector}. */
+    /** Calls the method. Unlike {@link #callWithHangDetection}, this does not restart the {@link HangDetector}. */
     abstract long call(Kernel kernel, Op op);
 
     /**

@@ -28,7 +28,7 @@ final class BulkCalls {
     /** Calls the kernel's method for the step, and returns its {@code ResultCode}. */
     long run(Bulk step) {
         // Start a new count of loop iterations, so that an endless loop in this call is noticed.
-        HangDetector.begin(kernel.geometry());
+        HangDetector.resetBudget(kernel.geometry());
         var bulk = kernel.bulk();
         if (step instanceof Bulk.Fork call) {
             return bulk.fork(call.mm().index(), call.child().index());

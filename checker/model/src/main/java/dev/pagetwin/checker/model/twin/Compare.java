@@ -20,7 +20,7 @@ public enum Compare {
     PROGRESS;
 
     /** Whether a design may make its own legal choices, which the specification then follows. */
-    public boolean refines() {
+    public boolean permitsDesignChoices() {
         return this == REFINEMENT || this == PROGRESS;
     }
 }

@@ -11,7 +11,7 @@ public final class CrashPlace {
     private CrashPlace() {}
 
     /** Where the exception was thrown that has ended a run or its progress check; null if that is not known. */
-    public static ThrowSites.@Nullable ThrowSite of(Divergence divergence) {
+    public static ThrowSites.@Nullable ThrowSite findThrowSite(Divergence divergence) {
         FailureClass failure = divergence.failure();
         boolean mayHaveThrown = failure == FailureClass.CRASH || failure == FailureClass.PROGRESS;
         if (!mayHaveThrown || divergence.differences().isEmpty()) {
@@ -21,14 +21,14 @@ public final class CrashPlace {
     }
 
     /** The place as text, such as {@code MyTags.java:31, in swapRestore: ...}; null if it is not known. */
-    public static @Nullable String text(Divergence divergence) {
-        ThrowSites.ThrowSite place = of(divergence);
+    public static @Nullable String describeThrowSite(Divergence divergence) {
+        ThrowSites.ThrowSite place = findThrowSite(divergence);
         return place == null ? null : place.text();
     }
 
     /** Whether the place is known, and is a line of the design's own code and not of the reference's. */
     public static boolean isInDesign(Divergence divergence) {
-        ThrowSites.ThrowSite place = of(divergence);
+        ThrowSites.ThrowSite place = findThrowSite(divergence);
         return place != null && place.inDesign();
     }
 }

@@ -62,7 +62,7 @@ public interface Design {
     }
 
     /** Whether the design only stores the tags of swapped-out pages, and uses the reference's core mm code. */
-    default boolean isStore() {
+    default boolean onlyStoresSwapTags() {
         return false;
     }
 
@@ -113,7 +113,7 @@ public interface Design {
     // ---- what decides the verdict, besides the steps
 
     /** The names of the conditions that the design's author expects to be reached. */
-    default List<String> sometimes() {
+    default List<String> conditionsToReach() {
         return List.of();
     }
 
@@ -121,12 +121,12 @@ public interface Design {
      * The important parts of the design that the run has not tested. If there are any, a run without a failure is
      * INCONCLUSIVE instead of a PASS. Call this after the run.
      */
-    default List<String> untested() {
+    default List<String> untestedParts() {
         return List.of();
     }
 
-    /** Lines of advice that show the author how to test the parts listed by {@link #untested}. */
-    default List<String> remedy() {
+    /** Lines of advice that show the author how to test the parts listed by {@link #untestedParts}. */
+    default List<String> adviceForUntestedParts() {
         return List.of();
     }
 
@@ -152,7 +152,7 @@ public interface Design {
     default void runEnded(boolean passed) {}
 
     /** The exception to throw if steps that have failed do not fail again. */
-    default RuntimeException notRepeated() {
+    default RuntimeException exceptionForUnrepeatedFailure() {
         return new NotRepeated(this);
     }
 
@@ -164,7 +164,7 @@ public interface Design {
     }
 
     /** Short phrases for the parts of the design that were not checked. A PASS lists them as "not tested". */
-    default List<String> reservations() {
+    default List<String> notTestedRemarks() {
         return List.of();
     }
 

@@ -32,7 +32,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
      * The failure for an exception that the implementation has thrown. A {@link RepError} comes from its internal
      * consistency check; any other exception is a crash.
      */
-    static Divergence thrown(int step, Throwable e, List<String> broken) {
+    static Divergence ofException(int step, Throwable e, List<String> broken) {
         if (e instanceof RepError) {
             Difference inconsistency =
                     new Difference(StatePath.named("representation"), "consistent", String.valueOf(e.getMessage()));
@@ -40,9 +40,9 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
         }
         List<Difference> differences =
                 new ArrayList<>(List.of(new Difference(StatePath.EXCEPTION, "none", ExceptionText.stableText(e))));
-        LockRules.Violation violation = LockRules.Violation.in(e);
+        LockRules.Violation violation = LockRules.Violation.findAmongCauses(e);
         if (violation != null) {
-            for (String order : violation.earlier()) {
+            for (String order : violation.earlierOrders()) {
                 int lineNumber = differences.size();
                 differences.add(Difference.earlierLockOrder(lineNumber, order));
             }
@@ -102,7 +102,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
     /** A one-line summary. */
     public String summary() {
         Difference first = differences.isEmpty() ? null : differences.get(0).brief();
-        String crashPlace = CrashPlace.text(this);
+        String crashPlace = CrashPlace.describeThrowSite(this);
         String detail;
         if (first == null) {
             detail = "";

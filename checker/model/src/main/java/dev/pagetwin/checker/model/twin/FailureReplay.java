@@ -32,7 +32,7 @@ final class FailureReplay {
                 return replay;
             }
         }
-        RuntimeException notRepeated = design.notRepeated();
+        RuntimeException notRepeated = design.exceptionForUnrepeatedFailure();
         boolean isBuiltInDesign = notRepeated instanceof NotRepeated;
         // The design of a user has an exception of its own, which explains the problem.
         throw isBuiltInDesign ? bugOfPagetwin(design) : notRepeated;

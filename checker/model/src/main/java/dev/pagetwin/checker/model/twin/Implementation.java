@@ -65,11 +65,11 @@ public final class Implementation {
     /** The state for which {@link #expectedCounts} was last computed. */
     private @Nullable Machine countedState;
 
-    /** The check behind {@link #stall}. Created on first use. */
+    /** The check behind {@link #findStall}. Created on first use. */
     private @Nullable LivenessCheck<Snapshot> liveness;
 
     /** A state of the kernel, with its reference counts and its leaks. */
-    record Observed(Machine machine, Accounting accounting) {}
+    record ObservedState(Machine machine, Accounting accounting) {}
 
     /**
      * Wraps a kernel, and registers as its hardware event listener. The kernel must not have taken a step yet, because
@@ -93,7 +93,7 @@ public final class Implementation {
     public Result run(Op op) {
         events = List.of();
         log.stepListener.stepBegins();
-        long resultCode = op instanceof Bulk bulk ? stepRunner.runBulk(bulk) : call(Binding.of(op), op);
+        long resultCode = op instanceof Bulk bulk ? stepRunner.runBulk(bulk) : runWithoutDecoding(Binding.forOperation(op), op);
         log.stepListener.stepEnds();
         return decode(resultCode);
     }
@@ -104,26 +104,26 @@ public final class Implementation {
      *
      * @param binding calls the kernel's method for this kind of operation
      */
-    long call(Binding binding, Op op) {
+    long runWithoutDecoding(Binding binding, Op op) {
         return stepRunner.run(binding, op);
     }
 
-    /** Decodes the result of the last {@link #call}, and its {@link #events}. */
+    /** Decodes the result of the last {@link #runWithoutDecoding}, and its {@link #events}. */
     Result decode(long resultCode) {
-        events = log.all();
+        events = log.decodeWithRaceEvents();
         return ResultDecoder.decode(resultCode);
     }
 
     /**
      * Sets the listener that is told when a step begins and ends. Only {@link #run} reports these two events. The
-     * exhaustive search and {@link #stall} use other methods, so the listener does not hear of the steps that they try.
+     * exhaustive search and {@link #findStall} use other methods, so the listener does not hear of the steps that they try.
      */
     public void setStepListener(StepListener listener) {
         log.stepListener = listener;
     }
 
     /** How many hardware events the running step has caused so far, without those of another CPU. */
-    public int loggedEvents() {
+    public int eventCount() {
         return log.size();
     }
 
@@ -145,14 +145,14 @@ public final class Implementation {
      * Looks for a <i>stall</i>: a call in progress that cannot finish, or memory that is not freed when all processes
      * exit. Returns null if there is none. The search runs steps on the kernel, and restores its state afterwards.
      */
-    public @Nullable Stall stall() {
+    public @Nullable Stall findStall() {
         LivenessCheck<Snapshot> check = liveness;
         if (check == null) {
-            check = new LivenessCheck<>(Stepper.of(kernel, abstraction, bounds), bounds);
+            check = new LivenessCheck<>(Stepper.ofImplementation(kernel, abstraction, bounds), bounds);
             liveness = check;
         }
         Snapshot state = kernel.snapshot();
-        Stall stall = check.check(state);
+        Stall stall = check.findStall(state);
         kernel.restore(state);
         return stall;
     }
@@ -173,23 +173,23 @@ public final class Implementation {
      * The current state, in which the differences that {@link Abstraction} tolerates are hidden. If that state equals
      * {@code spec}, the result holds the very object {@code spec}, so that callers can compare with {@code ==}.
      */
-    Observed observe(Machine spec) {
+    ObservedState observe(Machine spec) {
         if (matchesExactly(spec)) {
-            return new Observed(spec, expectedCounts.accounting());
+            return new ObservedState(spec, expectedCounts.accounting());
         }
         Machine machine = abstraction.machine(spec);
-        return new Observed(machine.equals(spec) ? spec : machine, abstraction.accounting(spec));
+        return new ObservedState(machine.equals(spec) ? spec : machine, abstraction.accounting(spec));
     }
 
     /**
      * Like {@link #observe}, but each allocated page has the tags that it really has, even where a difference would be
      * tolerated. The tags of free frames are left out.
      */
-    Observed observeActualTags(Machine spec) {
+    ObservedState observeActualTags(Machine spec) {
         if (matchesExactly(spec)) {
-            return new Observed(spec, expectedCounts.accounting());
+            return new ObservedState(spec, expectedCounts.accounting());
         }
-        return new Observed(
+        return new ObservedState(
                 Refinement.withoutFreeTags(abstraction.machineWithActualTags(spec)), abstraction.accounting(spec));
     }
 
@@ -220,13 +220,13 @@ public final class Implementation {
     /** Computes the expected reference counts of a state, unless they are already cached. */
     private void updateExpectedCounts(Machine state) {
         if (state != countedState) {
-            expectedCounts.count(state);
+            expectedCounts.recomputeFor(state);
             countedState = state;
         }
     }
 
     /** The fields in which an observed state differs from the specification's. */
-    List<Difference> differences(Machine spec, Observed observed) {
+    List<Difference> differences(Machine spec, ObservedState observed) {
         Accounting expected = expectedAccounting(spec);
         if (observed.machine().equals(spec) && observed.accounting().equals(expected)) {
             return List.of();
@@ -241,8 +241,8 @@ public final class Implementation {
      * The specification's state, with the implementation's extra dirty bits. On arm64, a <i>contpte block</i> of PTEs
      * shares one TLB entry, so a write to one page may also make the other PTEs of its block dirty.
      */
-    public Machine adopted(Machine spec) {
-        return abstraction.adopted(spec);
+    public Machine withSpreadDirtyBits(Machine spec) {
+        return abstraction.withSpreadDirtyBits(spec);
     }
 
     /**
@@ -255,7 +255,7 @@ public final class Implementation {
     }
 
     /** The raw PTEs, keyed by mm and virtual page. */
-    public Map<String, Long> words(Machine spec) {
+    public Map<String, Long> rawPtesByAddress(Machine spec) {
         return rawPtes.rawPtesByAddress(spec);
     }
 
@@ -278,7 +278,7 @@ public final class Implementation {
     }
 
     /** The number of allocations that the last step has tried. Only meaningful if that step saves tags. */
-    public int allocations() {
+    public int allocationsOfLastStep() {
         return kernel.tagAccess().allocations();
     }
 

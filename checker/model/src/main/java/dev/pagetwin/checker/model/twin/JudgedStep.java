@@ -11,12 +11,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * What the {@link StepChecker} has decided about a step.
  *
  * @param outcome the specification's result and state, with the design's choices unless the step has failed
- * @param differs whether the step has passed, but by another legal choice than the reference
+ * @param differsFromReference whether the step has passed, but by another legal choice than the reference
  *     implementation's
  * @param divergence the failure, or null
  */
 public record JudgedStep(
-        Outcome outcome, boolean differs, @Nullable Divergence divergence) {
+        Outcome outcome, boolean differsFromReference, @Nullable Divergence divergence) {
     static JudgedStep passed(Result result, Machine after, boolean differsFromReference) {
         return new JudgedStep(new Outcome(result, after), differsFromReference, /* divergence= */ null);
     }
@@ -30,7 +30,7 @@ public record JudgedStep(
      *
      * @param number the step's number, from 1
      */
-    JudgedStep failedBy(List<Difference> further, int number) {
+    JudgedStep withDifferences(List<Difference> further, int number) {
         Divergence ownFailure = divergence;
         List<Difference> differences = new ArrayList<>(further);
         if (ownFailure != null) {

@@ -48,19 +48,19 @@ final class KernelStepRunner {
     /** Runs any step but a bulk call. */
     long run(Binding binding, Op op) {
         // If the design has locks of its own, run the step inside a guard that checks how the design uses them.
-        StepGuard locks = ownProperties.locks();
-        return locks == null ? runWithRace(binding, op) : locks.inStep(() -> runWithRace(binding, op));
+        StepGuard locks = ownProperties.lockGuard();
+        return locks == null ? runWithRace(binding, op) : locks.runGuarded(() -> runWithRace(binding, op));
     }
 
     /** Runs a step together with its race, if it has one: a lock that is busy, or another CPU's access to a page. */
     private long runWithRace(Binding binding, Op op) {
         log.clear();
         if (!(op instanceof Raced raced)) {
-            return binding.ask(kernel, op);
+            return binding.callWithHangDetection(kernel, op);
         }
         if (raced.race() instanceof LockRace busy) {
             // Run the step while another CPU appears to hold a lock that the design tries to take.
-            return BusyLock.during(busy, log.stepListener, () -> binding.ask(kernel, op));
+            return BusyLock.runStepWithRace(busy, log.stepListener, () -> binding.callWithHangDetection(kernel, op));
         }
         // The other CPU makes its access just before one of the step's reads or writes of a PTE. beforeWrite() and
         // number() say which read or write.
@@ -68,8 +68,8 @@ final class KernelStepRunner {
         OtherCpu otherCpu =
                 kernel.otherCpu(race.access(), race.mm().index(), race.va().index(), race.beforeWrite(), race.number());
         // Start counting, to catch a step that loops for ever.
-        HangDetector.begin(kernel.geometry());
-        long resultCode = otherCpu.raceWith(() -> binding.ask(kernel, op));
+        HangDetector.resetBudget(kernel.geometry());
+        long resultCode = otherCpu.raceWith(() -> binding.callWithHangDetection(kernel, op));
         raceOverlapped = otherCpu.overlapped();
         return resultCode;
     }

@@ -31,14 +31,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>By default, each step gets every check.
- *   <li>On a large machine, or {@link #withShortcuts}, the state invariants are skipped while both sides are in exactly
+ *   <li>On a large machine, or {@link #skippingInvariantsWhileEqual}, the state invariants are skipped while both sides are in exactly
  *       the same state. In that case the invariants would only test the specification.
  *   <li>With {@link #compareEvery}, most steps do not compare the whole states.
  * </ul>
  *
  * <p>{@link #checkState} runs the checks that were skipped.
  *
- * <p>Between steps, the caller may {@link #probe} an operation that the specification rejects, to check cheaply that
+ * <p>Between steps, the caller may {@link #probeRejection} an operation that the specification rejects, to check cheaply that
  * the implementation rejects it too.
  */
 public final class LiveRun {
@@ -57,7 +57,7 @@ public final class LiveRun {
     private @Nullable QuickChecks probeChecks;
 
     /**
-     * Whether a {@link #probe} has failed: the implementation did not reject the operation for the specification's
+     * Whether a {@link #probeRejection} has failed: the implementation did not reject the operation for the specification's
      * reason.
      */
     private boolean probeFailed;
@@ -77,7 +77,7 @@ public final class LiveRun {
     /** Given a step and the state before it, returns the step to take, which may include an action of another CPU. */
     private BiFunction<Op, Machine, Op> raceAdder = (op, before) -> op;
 
-    /** Supplies the step of {@link #inserting} if it is due before the caller's next step, and otherwise null. */
+    /** Supplies the step of {@link #withNoOpStep} if it is due before the caller's next step, and otherwise null. */
     private Supplier<@Nullable Op> noOpStepIfDue = () -> null;
 
     /** Whether the state invariants are skipped while both sides are in exactly the same state. */
@@ -111,7 +111,7 @@ public final class LiveRun {
             throw new NotApplicable(skipReason);
         }
         try {
-            return new LiveRun(new Twin(bounds, design, compare, Observer.NONE));
+            return new LiveRun(new Twin(bounds, design, compare, RunObserver.NONE));
         } catch (UnshrunkFailure crash) {
             throw crash;
         } catch (RuntimeException | LinkageError e) {
@@ -156,13 +156,13 @@ public final class LiveRun {
      *
      * @param afterSteps gets the number of steps so far, and says whether to insert the step now
      */
-    public LiveRun inserting(Op noOpStep, IntPredicate afterSteps) {
+    public LiveRun withNoOpStep(Op noOpStep, IntPredicate afterSteps) {
         noOpStepIfDue = () -> afterSteps.test(ops.size()) ? noOpStep : null;
         return this;
     }
 
     /** Skips the invariants for as long as the implementation is in exactly the same state as the specification. */
-    public LiveRun withShortcuts() {
+    public LiveRun skippingInvariantsWhileEqual() {
         skipsInvariantsWhileEqual = true;
         return this;
     }
@@ -179,7 +179,7 @@ public final class LiveRun {
      * Prepares for the replay of {@code length} steps. A short replay compares the whole states after each step. That
      * would be too slow for a long replay, which compares them only at intervals and after the last step.
      */
-    public LiveRun replaying(int length) {
+    public LiveRun preparedForReplay(int length) {
         Bounds bounds = machine().bounds();
         return comparingAt(number -> ModelSize.comparesInReplay(bounds, number, length));
     }
@@ -212,14 +212,14 @@ public final class LiveRun {
 
     /** Runs one step with the checks that the settings ask for. Returns the same as {@link #take}. */
     private boolean step(Op op) {
-        Watchdog.follow(this::reportHang);
+        Watchdog.beginStep(this::reportHang);
         opsAndProbes.add(op);
         int stepNumber = ops.size() + 1;
         skippedComparison = !comparesAtStep.test(stepNumber);
         if (skippedComparison) {
-            twin.stepBriefly(op);
+            twin.stepWithoutStateComparison(op);
         } else if (skipsInvariantsWhileEqual) {
-            twin.stepQuickly(op);
+            twin.stepSkippingInvariants(op);
         } else {
             twin.step(op);
         }
@@ -242,7 +242,7 @@ public final class LiveRun {
     }
 
     /** Takes a goal's steps until it has no more. Returns false if a step does not succeed or the run ends first. */
-    public boolean reach(Goal goal) {
+    public boolean takeStepsOf(Goal goal) {
         while (!isOver()) {
             Op op = goal.next(machine());
             if (op == null) {
@@ -259,7 +259,7 @@ public final class LiveRun {
      * If the specification rejects a step, checks that the implementation does too. A probe costs far less than a step,
      * and is not counted as a step.
      */
-    public void probe(Op op) {
+    public void probeRejection(Op op) {
         Rejection reason = op.guard(machine());
         if (reason != null && !isOver() && allows(op)) {
             QuickChecks checks = probeChecks;
@@ -268,7 +268,7 @@ public final class LiveRun {
                 probeChecks = checks;
             }
             // A probe runs the design, and so can hang like a step.
-            Watchdog.follow(this::reportHang);
+            Watchdog.beginStep(this::reportHang);
             opsAndProbes.add(op);
             probeFailed = !checks.isRejected(op, reason);
         }

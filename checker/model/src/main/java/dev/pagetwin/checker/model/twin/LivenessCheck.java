@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.guard.ExceptionText;
-import dev.pagetwin.checker.model.twin.steps.Remaining;
+import dev.pagetwin.checker.model.twin.steps.RemainingWork;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -78,7 +78,7 @@ public final class LivenessCheck<S extends Object> {
     }
 
     /** A node of the search: a state, with the node and the step from which it was reached. */
-    private static final class Visit<S extends Object> {
+    private static final class SearchNode<S extends Object> {
         private final S state;
 
         /** The same state in the specification's form, which the guards of the steps need. */
@@ -87,23 +87,23 @@ public final class LivenessCheck<S extends Object> {
         /** Roughly the number of steps until the machine is idle; 0 if it is idle. */
         private final int workLeft;
 
-        private final @Nullable Visit<S> parent;
+        private final @Nullable SearchNode<S> parent;
         private final @Nullable Op stepFromParent;
 
         /** How many of the finishing steps were tried here. */
         private int stepsTried;
 
-        Visit(S state, Machine machine, @Nullable Visit<S> parent, @Nullable Op step) {
+        SearchNode(S state, Machine machine, @Nullable SearchNode<S> parent, @Nullable Op step) {
             this.state = state;
             this.machine = machine;
-            this.workLeft = Remaining.work(machine);
+            this.workLeft = RemainingWork.stepsUntilIdle(machine);
             this.parent = parent;
             this.stepFromParent = step;
         }
     }
 
     /** The reason why the state fails the check, or null if it passes. */
-    public @Nullable Stall check(S start) {
+    public @Nullable Stall findStall(S start) {
         lastAttempt = List::of;
         if (knownGood.contains(start)) {
             return null;
@@ -115,7 +115,7 @@ public final class LivenessCheck<S extends Object> {
             return exceptionStall(Liveness.CALLS_FINISH, /* afterSteps= */ "", e);
         }
         List<S> idleStates = new ArrayList<>();
-        Stall stall = tearDown(new Visit<>(start, machine, /* parent= */ null, /* step= */ null), idleStates);
+        Stall stall = tearDown(new SearchNode<>(start, machine, /* parent= */ null, /* step= */ null), idleStates);
         if (stall == null) {
             // Teardown has succeeded, so it also succeeds from each idle state on the way.
             if (knownGood.size() > MAX_KNOWN_GOOD) {
@@ -131,8 +131,8 @@ public final class LivenessCheck<S extends Object> {
      *
      * @param idleStates receives the idle states on the way
      */
-    private @Nullable Stall tearDown(Visit<S> start, List<S> idleStates) {
-        Visit<S> visit = start;
+    private @Nullable Stall tearDown(SearchNode<S> start, List<S> idleStates) {
+        SearchNode<S> visit = start;
         long remainingBeforeLastStep = Long.MAX_VALUE;
         try {
             while (true) {
@@ -148,12 +148,12 @@ public final class LivenessCheck<S extends Object> {
                 idleStates.add(visit.state);
                 Op next = Teardown.next(visit.machine);
                 // Stop if teardown is complete, or if its last step has freed nothing.
-                if (next == null || Remaining.total(visit.machine) >= remainingBeforeLastStep) {
+                if (next == null || RemainingWork.distanceToEndOfTeardown(visit.machine) >= remainingBeforeLastStep) {
                     return leakStall(visit, next);
                 }
-                remainingBeforeLastStep = Remaining.total(visit.machine);
-                S after = attempt(visit, next).state();
-                visit = new Visit<>(after, stepper.machine(after), visit, next);
+                remainingBeforeLastStep = RemainingWork.distanceToEndOfTeardown(visit.machine);
+                S after = tryStep(visit, next).state();
+                visit = new SearchNode<>(after, stepper.machine(after), visit, next);
             }
         } catch (Throwable e) {
             Liveness broken = visit.workLeft > 0 ? Liveness.CALLS_FINISH : Liveness.TEARDOWN_FREES_ALL;
@@ -181,22 +181,22 @@ public final class LivenessCheck<S extends Object> {
      *
      * @param seen receives the states that the search visits
      */
-    private Visit<S> searchIdleState(Visit<S> start, Set<S> seen) {
-        Queue<Visit<S>> open = new PriorityQueue<>(Comparator.comparingInt(visit -> visit.workLeft));
+    private SearchNode<S> searchIdleState(SearchNode<S> start, Set<S> seen) {
+        Queue<SearchNode<S>> open = new PriorityQueue<>(Comparator.comparingInt(visit -> visit.workLeft));
         open.add(start);
         seen.add(start.state);
-        Visit<S> best = start;
+        SearchNode<S> best = start;
         while (best.workLeft > 0 && !open.isEmpty() && seen.size() <= MAX_STATES) {
             // Try one more step from the node with the least work left. A node stays queued until it has no step left.
-            Visit<S> visit = open.element();
+            SearchNode<S> visit = open.element();
             Op step = nextStep(visit);
             if (step == null) {
                 open.remove();
                 continue;
             }
-            S after = attempt(visit, step).state();
+            S after = tryStep(visit, step).state();
             if (seen.add(after)) {
-                Visit<S> next = new Visit<>(after, stepper.machine(after), visit, step);
+                SearchNode<S> next = new SearchNode<>(after, stepper.machine(after), visit, step);
                 open.add(next);
                 if (next.workLeft < best.workLeft) {
                     best = next;
@@ -207,7 +207,7 @@ public final class LivenessCheck<S extends Object> {
     }
 
     /** The next enabled finishing step that was not yet tried in this node, or null. */
-    private @Nullable Op nextStep(Visit<S> visit) {
+    private @Nullable Op nextStep(SearchNode<S> visit) {
         while (visit.stepsTried < finishingSteps.size()) {
             Op step = finishingSteps.get(visit.stepsTried++);
             boolean isEnabled = step.guard(visit.machine) == null;
@@ -225,13 +225,13 @@ public final class LivenessCheck<S extends Object> {
      *
      * @param proven whether the search has visited all states; false if it has stopped at its limit
      */
-    private Stall unfinishedStall(Visit<S> visit, boolean proven) {
+    private Stall unfinishedStall(SearchNode<S> visit, boolean proven) {
         Set<String> attempts = new LinkedHashSet<>();
         boolean anyStepRuns = false;
         // Make nextStep() start again from the first step.
         visit.stepsTried = 0;
         for (Op step = nextStep(visit); step != null; step = nextStep(visit)) {
-            Result result = attempt(visit, step).result();
+            Result result = tryStep(visit, step).result();
             anyStepRuns |= !(result instanceof Result.Rejected);
             attempts.add(Ops.kindOf(step).name() + " " + result.text());
         }
@@ -247,7 +247,7 @@ public final class LivenessCheck<S extends Object> {
      *
      * @param futile the step of teardown that frees nothing, or null if all steps are taken
      */
-    private @Nullable Stall leakStall(Visit<S> visit, @Nullable Op futile) {
+    private @Nullable Stall leakStall(SearchNode<S> visit, @Nullable Op futile) {
         List<String> left = new ArrayList<>(Teardown.allocated(visit.machine));
         // Saved tags are the copy of a swapped-out page's memory tags. They must be gone too.
         stepper.leakedTags(visit.state).forEach(tags -> left.add("saved tags (" + tags + ")"));
@@ -263,7 +263,7 @@ public final class LivenessCheck<S extends Object> {
     }
 
     /** The steps from the checked state to this one, as in " after munmap, zap". */
-    private String describeStepsTo(Visit<S> end) {
+    private String describeStepsTo(SearchNode<S> end) {
         List<String> names = stepsTo(end, /* next= */ null).stream()
                 .map(step -> Ops.kindOf(step).name())
                 .toList();
@@ -271,15 +271,15 @@ public final class LivenessCheck<S extends Object> {
     }
 
     /** Takes a step from a node, and remembers the way there in case the step throws. */
-    private Stepper.Stepped<S> attempt(Visit<S> visit, Op step) {
+    private Stepper.Stepped<S> tryStep(SearchNode<S> visit, Op step) {
         lastAttempt = () -> stepsTo(visit, step);
         return stepper.step(visit.state, step);
     }
 
     /** The steps from the checked state to this one, and then {@code next} if there is one. */
-    private List<Op> stepsTo(Visit<S> end, @Nullable Op next) {
+    private List<Op> stepsTo(SearchNode<S> end, @Nullable Op next) {
         Deque<Op> steps = new ArrayDeque<>();
-        for (Visit<S> visit = end; visit != null; visit = visit.parent) {
+        for (SearchNode<S> visit = end; visit != null; visit = visit.parent) {
             if (visit.stepFromParent != null) {
                 steps.addFirst(visit.stepFromParent);
             }

@@ -17,7 +17,7 @@ final class LongTags {
 
     /** See {@link Difference#brief}. */
     static Difference brief(Difference difference) {
-        int granules = granules(difference.spec());
+        int granules = countGranules(difference.spec());
         int[] differing = differingGranules(difference);
         if (differing.length == 0) {
             return difference;
@@ -39,19 +39,19 @@ final class LongTags {
 
     /** See {@link Difference#hidesAmongEqualTags}. */
     static boolean partlyEqual(Difference difference) {
-        int granules = granules(difference.spec());
+        int granules = countGranules(difference.spec());
         return granules == difference.spec().length() && differingGranules(difference).length < granules;
     }
 
     private static int[] differingGranules(Difference difference) {
-        return IntStream.range(0, Math.min(granules(difference.spec()), granules(difference.impl())))
+        return IntStream.range(0, Math.min(countGranules(difference.spec()), countGranules(difference.impl())))
                 .filter(granule ->
                         difference.spec().charAt(granule) != difference.impl().charAt(granule))
                 .toArray();
     }
 
     /** The number of granules that a value shows; 0 unless the value is a long tag string. */
-    private static int granules(String value) {
+    private static int countGranules(String value) {
         Matcher tags = TAGS.matcher(value);
         return tags.matches() ? tags.end(1) : 0;
     }

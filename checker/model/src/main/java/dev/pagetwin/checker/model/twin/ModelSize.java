@@ -7,7 +7,7 @@ import dev.pagetwin.spec.Bounds;
  * can afford one.
  */
 public final class ModelSize {
-    /** The most {@link #entries} of a machine that is not large: those of the largest presets, rounded up. */
+    /** The most {@link #stateEntries} of a machine that is not large: those of the largest presets, rounded up. */
     private static final int MAX_SMALL_ENTRIES = 160;
 
     /** A comparison of so many entries costs about as much as a step. */
@@ -22,22 +22,22 @@ public final class ModelSize {
     private ModelSize() {}
 
     /** The number of PTEs, page frames, swap slots and shmem pages. */
-    public static int entries(Bounds bounds) {
+    public static int stateEntries(Bounds bounds) {
         return bounds.mms() * bounds.vas() + bounds.pages() + bounds.slots() + bounds.offsets();
     }
 
     /** Whether comparing the states costs far more than a step. */
     public static boolean isLarge(Bounds bounds) {
-        return entries(bounds) > MAX_SMALL_ENTRIES;
+        return stateEntries(bounds) > MAX_SMALL_ENTRIES;
     }
 
     /** The number of steps between two comparisons, chosen so that comparing takes about as long as stepping. */
     public static int stepsPerComparison(Bounds bounds) {
         boolean hasContpte = bounds.cont() != 0;
         if (hasContpte) {
-            return 1 + entries(bounds) / ENTRIES_PER_BATCHED_STEP;
+            return 1 + stateEntries(bounds) / ENTRIES_PER_BATCHED_STEP;
         }
-        return ENTRIES_PER_STEP + entries(bounds) / ENTRIES_PER_STEP;
+        return ENTRIES_PER_STEP + stateEntries(bounds) / ENTRIES_PER_STEP;
     }
 
     /** Whether a replay of {@code length} steps compares the whole states after the step with this number. */

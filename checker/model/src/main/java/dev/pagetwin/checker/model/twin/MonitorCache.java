@@ -26,11 +26,11 @@ final class MonitorCache {
     private final LongArrayList key = new LongArrayList();
 
     /**
-     * The bits of {@link Oracle#monitorsMet}, or {@link QuickChecks#WRONG} if one of {@link Monitors#ALL} is violated.
+     * The bits of {@link Oracle#appliedMonitors}, or {@link QuickChecks#WRONG} if one of {@link Monitors#ALL} is violated.
      */
-    int judge(Machine before, EventLog log) {
+    int appliedMonitorsOrWrong(Machine before, EventLog log) {
         key.clear();
-        log.appendTo(key);
+        log.appendToCacheKey(key);
         for (int pfn = 0; pfn < before.bounds().pages(); pfn++) {
             key.add(before.page(Pfn.of(pfn)).tagState().ordinal());
         }
@@ -45,7 +45,7 @@ final class MonitorCache {
         if (verdicts.size() == MAX_ENTRIES) {
             verdicts.clear();
         }
-        verdicts.put(new LongArrayList(key.toArray()), oracle.monitorsMet());
-        return oracle.monitorsMet();
+        verdicts.put(new LongArrayList(key.toArray()), oracle.appliedMonitors());
+        return oracle.appliedMonitors();
     }
 }

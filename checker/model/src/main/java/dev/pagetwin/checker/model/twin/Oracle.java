@@ -64,8 +64,8 @@ public final class Oracle {
     /** The broken monitors that do not fail a step, but only ask for a human's review. */
     private final Set<String> forReview = new TreeSet<>();
 
-    /** The bit mask of the monitors that applied to the events that were judged last; see {@link #monitorsMet()}. */
-    private int monitorsMet;
+    /** The bit mask of the monitors that applied to the events that were judged last; see {@link #appliedMonitors()}. */
+    private int appliedMonitors;
 
     /** Computes the correct reference counts of a state. Created on first use. */
     private @Nullable ReferenceCounts referenceCounts;
@@ -99,7 +99,7 @@ public final class Oracle {
             counts = new ReferenceCounts(m.bounds());
             referenceCounts = counts;
         }
-        counts.count(m);
+        counts.recomputeFor(m);
         return brokenStateInvariants(m, counts.accounting());
     }
 
@@ -124,7 +124,7 @@ public final class Oracle {
      * page, such as the PTEs that map it. These invariants take quadratic time. Only for a state whose mappings and
      * counters are known to equal the specification's.
      */
-    List<String> judgeWithoutCounting(Machine m, Accounting accounting) {
+    List<String> brokenStateInvariantsWithoutCounting(Machine m, Accounting accounting) {
         // This overwrites lastHits with the hits of fewer rules, so the cache becomes invalid.
         lastState = null;
         return judgeStateRules(m, accounting, /* includesSlowRules= */ false);
@@ -194,7 +194,7 @@ public final class Oracle {
     /** The names of the monitors that a step's hardware events violate. */
     public List<String> brokenMonitors(Machine before, List<HardwareEvent> events) {
         List<String> broken = new ArrayList<>();
-        monitorsMet = 0;
+        appliedMonitors = 0;
         if (events.isEmpty()) {
             return broken;
         }
@@ -206,7 +206,7 @@ public final class Oracle {
             monitor.rule().judge(context, events, checks);
             monitorHits[i] += checks.reached();
             if (checks.reached() > 0) {
-                monitorsMet |= 1 << i;
+                appliedMonitors |= 1 << i;
             }
             if (!checks.broken().isEmpty()) {
                 broken.add(monitor.name());
@@ -226,13 +226,13 @@ public final class Oracle {
                 forReview.add(monitor.name());
                 // These monitors have the bits after the bits of the ordinary monitors.
                 int bit = Monitors.ALL.size() + i;
-                monitorsMet |= 1 << bit;
+                appliedMonitors |= 1 << bit;
             }
         }
     }
 
     /** How often an invariant's precondition was met, by index in {@link Invariants#ALL}. */
-    public long preconditions(int invariant) {
+    public long preconditionHits(int invariant) {
         return invariantHits[invariant];
     }
 
@@ -241,26 +241,26 @@ public final class Oracle {
      * monitor {@code i} of {@link Monitors#ALL}. The following bits stand for {@link Monitors#FOR_REVIEW}, and are set
      * if the events broke that monitor.
      */
-    public int monitorsMet() {
-        return monitorsMet;
+    public int appliedMonitors() {
+        return appliedMonitors;
     }
 
     /** Reports the monitors that have asked for review since the last call. */
-    void reportReviews(Observer observer) {
+    void reportReviews(RunObserver observer) {
         if (!forReview.isEmpty()) {
-            forReview.forEach(observer::needsReview);
+            forReview.forEach(observer::onReviewNeeded);
             forReview.clear();
         }
     }
 
     /** Reports the coverage counts. */
-    void report(Observer observer) {
+    void reportCoverage(RunObserver observer) {
         for (int i = 0; i < invariantHits.length; i++) {
-            observer.judged(Invariants.ALL.get(i).name(), invariantHits[i]);
+            observer.onPreconditionHits(Invariants.ALL.get(i).name(), invariantHits[i]);
         }
         for (int i = 0; i < monitorHits.length; i++) {
-            observer.judged(Monitors.ALL.get(i).name(), monitorHits[i]);
+            observer.onPreconditionHits(Monitors.ALL.get(i).name(), monitorHits[i]);
         }
-        blockChanges.forEach(observer::changed);
+        blockChanges.forEach(observer::onContpteBlockChanges);
     }
 }

@@ -12,17 +12,17 @@ public interface OwnProperties {
     OwnProperties NONE = new OwnProperties() {};
 
     /** The names of the invariants that do not hold now. */
-    default List<String> broken(Machine machine) {
+    default List<String> brokenInvariants(Machine machine) {
         return List.of();
     }
 
     /** The guard that checks the design's use of its own locks in each step, or null if there is nothing to check. */
-    default @Nullable StepGuard locks() {
+    default @Nullable StepGuard lockGuard() {
         return null;
     }
 
-    /** Whether each of {@link Design#sometimes} holds now, by name and in that order. */
-    default Map<String, Boolean> reached(Machine machine) {
+    /** Whether each of {@link Design#conditionsToReach} holds now, by name and in that order. */
+    default Map<String, Boolean> conditionsReached(Machine machine) {
         return Map.of();
     }
 }

@@ -33,10 +33,10 @@ public final class QuickChecks {
     /** The entry in the {@code reasons} of {@link #rejectsAlike} for an operation that the specification accepts. */
     public static final int ENABLED = -1;
 
-    /** The value of {@link #step} for a wrong result or a violated monitor. */
+    /** The value of {@link #runAndCheckEvents} for a wrong result or a violated monitor. */
     public static final int WRONG = -1;
 
-    /** The value of {@link #step} for a correct step to which no monitor applies. */
+    /** The value of {@link #runAndCheckEvents} for a correct step to which no monitor applies. */
     private static final int NO_MONITOR_APPLIED = 0;
 
     private final Implementation impl;
@@ -75,14 +75,14 @@ public final class QuickChecks {
      * @return {@link #WRONG} if a check fails; otherwise a bit mask with one bit for each monitor that has applied,
      *     which the search uses to measure coverage
      */
-    public int step(Binding binding, Op op, Machine before, Result expected) {
+    public int runAndCheckEvents(Binding binding, Op op, Machine before, Result expected) {
         try {
             Result actual = ResultDecoder.decode(run(binding, op));
             if (!Objects.equals(actual, expected)) {
                 return WRONG;
             }
             // Without events, no monitor applies.
-            return log.isEmpty() ? NO_MONITOR_APPLIED : monitors.judge(before, log);
+            return log.isEmpty() ? NO_MONITOR_APPLIED : monitors.appliedMonitorsOrWrong(before, log);
         } catch (Throwable e) {
             lastFailure = CaughtExceptions.findRealFailure(e);
             return WRONG;
@@ -93,28 +93,28 @@ public final class QuickChecks {
      * What happened in a step that raced with another CPU's access.
      *
      * @param result the implementation's result
-     * @param monitorsMet a bit mask of the monitors that have applied to the other CPU's events, or {@link #WRONG}
-     * @param mark the update of the young or dirty bit by hardware, or null if the access changed no PTE
+     * @param appliedMonitors a bit mask of the monitors that have applied to the other CPU's events, or {@link #WRONG}
+     * @param hardwareUpdate the update of the young or dirty bit by hardware, or null if the access changed no PTE
      * @param overlapped whether the access really happened during the step, and not after it
      */
-    public record Race(Result result, int monitorsMet, HardwareEvent.@Nullable Marked mark, boolean overlapped) {}
+    public record RacedStepResult(Result result, int appliedMonitors, HardwareEvent.@Nullable Marked hardwareUpdate, boolean overlapped) {}
 
     /**
      * Runs a step with its race, and checks the hardware events. The caller checks the result, because the correct
      * result depends on whether the step or the other CPU's access came first.
      */
-    public Race race(Raced op, Machine before) {
+    public RacedStepResult runWithRace(Raced op, Machine before) {
         try {
-            Result answer = ResultDecoder.decode(run(Binding.of(op), op));
+            Result answer = ResultDecoder.decode(run(Binding.forOperation(op), op));
             // First judge the step's own events, and then the other CPU's.
-            boolean monitorsHold = monitors.judge(before, log) != WRONG
+            boolean monitorsHold = monitors.appliedMonitorsOrWrong(before, log) != WRONG
                     && oracle.brokenMonitors(before, log.raceEvents()).isEmpty();
-            int appliedMonitors = monitorsHold ? oracle.monitorsMet() : WRONG;
-            return new Race(answer, appliedMonitors, log.mark(), impl.raceOverlapped());
+            int appliedMonitors = monitorsHold ? oracle.appliedMonitors() : WRONG;
+            return new RacedStepResult(answer, appliedMonitors, log.hardwareUpdate(), impl.raceOverlapped());
         } catch (Throwable e) {
             lastFailure = CaughtExceptions.findRealFailure(e);
             // WRONG makes the caller ask for the full check, so the other values are only placeholders.
-            return new Race(Result.OK, WRONG, /* hardwareUpdate= */ null, /* overlapped= */ false);
+            return new RacedStepResult(Result.OK, WRONG, /* hardwareUpdate= */ null, /* overlapped= */ false);
         }
     }
 
@@ -124,7 +124,7 @@ public final class QuickChecks {
      */
     public boolean isRejected(Op op, Rejection expected) {
         try {
-            return ResultDecoder.isRejected(run(Binding.of(op), op), expected);
+            return ResultDecoder.isRejected(run(Binding.forOperation(op), op), expected);
         } catch (Throwable e) {
             lastFailure = CaughtExceptions.findRealFailure(e);
             return false;
@@ -143,7 +143,7 @@ public final class QuickChecks {
      */
     public boolean rejectsAlike(Op[] ops, Binding[] bindings, int[] ends, Machine spec, int[] reasons) {
         // Reset the budget of work after which the design is taken to be in an endless loop.
-        HangDetector.begin(kernel.geometry());
+        HangDetector.resetBudget(kernel.geometry());
         try {
             // Each round handles all operations of one kind.
             for (int from = 0; from < ops.length; from = ends[from]) {
@@ -161,7 +161,7 @@ public final class QuickChecks {
     /** Runs a step, and keeps its result code for {@link #judgeLastStep}. */
     private long run(Binding binding, Op op) {
         lastFailure = null;
-        lastResultCode = impl.call(binding, op);
+        lastResultCode = impl.runWithoutDecoding(binding, op);
         return lastResultCode;
     }
 
@@ -170,7 +170,7 @@ public final class QuickChecks {
      * equal hardware events.
      */
     public void appendLastStep(LongArrayList key) {
-        log.appendTo(key);
+        log.appendToCacheKey(key);
     }
 
     // ---- states
@@ -186,7 +186,7 @@ public final class QuickChecks {
             }
             // Throws if the kernel's data structures are inconsistent.
             kernel.checkRep();
-            return impl.ownProperties().broken(spec).isEmpty();
+            return impl.ownProperties().brokenInvariants(spec).isEmpty();
         } catch (Throwable e) {
             lastFailure = CaughtExceptions.findRealFailure(e);
             return false;
@@ -220,7 +220,7 @@ public final class QuickChecks {
             }
             // Throws if the kernel's data structures are inconsistent.
             kernel.checkRep();
-            return impl.ownProperties().broken(spec).isEmpty();
+            return impl.ownProperties().brokenInvariants(spec).isEmpty();
         } catch (Throwable e) {
             lastFailure = CaughtExceptions.findRealFailure(e);
             return false;
@@ -246,9 +246,9 @@ public final class QuickChecks {
      * Returns the specification's state with the extra dirty bits that the implementation may set, where several PTEs
      * share a TLB entry. Returns null if the design throws.
      */
-    public @Nullable Machine adopted(Machine spec) {
+    public @Nullable Machine withSpreadDirtyBits(Machine spec) {
         try {
-            return impl.adopted(spec);
+            return impl.withSpreadDirtyBits(spec);
         } catch (Throwable e) {
             lastFailure = CaughtExceptions.findRealFailure(e);
             return null;
@@ -264,12 +264,12 @@ public final class QuickChecks {
     public JudgedStep judgeLastStep(StepChecker checker, Op op, Machine before, int number) {
         Throwable failure = lastFailure;
         if (failure != null) {
-            return checker.crashed(op.apply(before), failure, number);
+            return checker.judgeCrash(op.apply(before), failure, number);
         }
         try {
-            return checker.judge(op, before, impl.decode(lastResultCode), number);
+            return checker.judgeFinishedStep(op, before, impl.decode(lastResultCode), number);
         } catch (Throwable e) {
-            return checker.crashed(op.apply(before), e, number);
+            return checker.judgeCrash(op.apply(before), e, number);
         }
     }
 }

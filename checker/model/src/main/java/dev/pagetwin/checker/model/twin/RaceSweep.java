@@ -45,7 +45,7 @@ public final class RaceSweep {
         Implementation alone = bootAndReplay(earlier);
         QuickChecks checks = new QuickChecks(alone, monitors);
         boolean failsAlone =
-                checks.step(Binding.of(op), op, before, op.apply(before).result()) == QuickChecks.WRONG;
+                checks.runAndCheckEvents(Binding.forOperation(op), op, before, op.apply(before).result()) == QuickChecks.WRONG;
         if (failsAlone) {
             return op;
         }
@@ -69,7 +69,7 @@ public final class RaceSweep {
         while (true) {
             Raced raced = new Raced(op, race);
             QuickChecks quick = new QuickChecks(bootAndReplay(earlier), monitors);
-            QuickChecks.Race run = quick.race(raced, before);
+            QuickChecks.RacedStepResult run = quick.runWithRace(raced, before);
             if (!passesQuickChecks(op, race, before, run, quick) && failsFullCheck(earlier, before, raced)) {
                 return raced;
             }
@@ -91,11 +91,11 @@ public final class RaceSweep {
      * result and state.
      */
     private static boolean passesQuickChecks(
-            Op op, PteRace race, Machine before, QuickChecks.Race run, QuickChecks quick) {
-        if (run.monitorsMet() == QuickChecks.WRONG) {
+            Op op, PteRace race, Machine before, QuickChecks.RacedStepResult run, QuickChecks quick) {
+        if (run.appliedMonitors() == QuickChecks.WRONG) {
             return false;
         }
-        HardwareEvent.Marked hardwareUpdate = run.mark();
+        HardwareEvent.Marked hardwareUpdate = run.hardwareUpdate();
         if (hardwareUpdate == null) {
             // The access has changed no PTE, so there is no update that the step could have lost.
             return true;
@@ -108,12 +108,12 @@ public final class RaceSweep {
     private Implementation bootAndReplay(List<Op> steps) {
         Implementation impl = new Implementation(design.boot(bounds), bounds);
         try {
-            steps.forEach(op -> impl.call(Binding.of(op), op));
+            steps.forEach(op -> impl.runWithoutDecoding(Binding.forOperation(op), op));
         } catch (Throwable e) {
             // These steps have passed before, so the design is not deterministic. But the next line first rethrows an
             // exception that only shows a limit of pagetwin, such as lack of memory.
             CaughtExceptions.findRealFailure(e);
-            throw design.notRepeated();
+            throw design.exceptionForUnrepeatedFailure();
         }
         return impl;
     }

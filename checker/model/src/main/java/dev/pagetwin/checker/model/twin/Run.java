@@ -20,7 +20,7 @@ public record Run(
      * but is no PASS.
      */
     public static Run of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        Run run = take(ops, boot(bounds, design, compare).replaying(ops.size()));
+        Run run = take(ops, boot(bounds, design, compare).preparedForReplay(ops.size()));
         int end = run.ops().size();
         if (run.divergence() == null || ModelSize.comparesInReplay(bounds, end - 1, ops.size())) {
             return run;
@@ -39,7 +39,7 @@ public record Run(
     }
 
     private static LiveRun boot(Bounds bounds, Design design, Compare compare) {
-        return new LiveRun(new Twin(bounds, design, compare, Observer.NONE));
+        return new LiveRun(new Twin(bounds, design, compare, RunObserver.NONE));
     }
 
     private static Run take(List<Op> ops, LiveRun run) {

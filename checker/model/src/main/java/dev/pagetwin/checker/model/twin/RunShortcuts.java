@@ -23,15 +23,15 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
      * such a state the invariants would only test the specification, not the design. This holds only if {@code before}
      * is a state that the specification reaches without adopting a choice of the design.
      */
-    JudgedStep stepQuickly(Op op, Machine before, int number) {
-        return step(op, before, number, allowed -> equalState(new TakenStep(before, op, allowed)));
+    JudgedStep stepSkippingInvariants(Op op, Machine before, int number) {
+        return step(op, before, number, allowed -> stateIfExactlyEqual(new TakenStep(before, op, allowed)));
     }
 
     /**
      * Checks only the result, the hardware events, the use of tag storage, and the tags of the pages that the step
      * maps. The rest of the state is not checked, so the caller must run a full check later.
      */
-    JudgedStep stepBriefly(Op op, Machine before, int number) {
+    JudgedStep stepWithoutStateComparison(Op op, Machine before, int number) {
         return step(op, before, number, allowed -> stateWithActualTags(allowed.machine()));
     }
 
@@ -47,20 +47,20 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
         }
         try {
             Result answer = impl.run(op);
-            Allowed allowed = Allowed.of(op, before, answer, impl, compare);
+            AllowedOutcome allowed = AllowedOutcome.pickFor(op, before, answer, impl, compare);
             boolean ranAsAllowed = answer.equals(allowed.result())
                     && !allowed.lostDirtyBit()
                     && oracle.brokenMonitors(before, impl.events()).isEmpty();
             Machine after = ranAsAllowed ? checkState.apply(allowed.outcome()) : null;
             if (after == null) {
-                return checker.judge(op, before, answer, number);
+                return checker.judgeFinishedStep(op, before, answer, number);
             }
             // The design has made a choice of its own if it has picked another allowed outcome, or if checkState has
             // returned a new state with the design's tags.
-            boolean differsFromReference = allowed.byChoice() || after != allowed.machine();
-            return JudgedStep.passed(answer, impl.adopted(after), differsFromReference);
+            boolean differsFromReference = allowed.differsFromReference() || after != allowed.machine();
+            return JudgedStep.passed(answer, impl.withSpreadDirtyBits(after), differsFromReference);
         } catch (Throwable e) {
-            return checker.crashed(op.apply(before), e, number);
+            return checker.judgeCrash(op.apply(before), e, number);
         }
     }
 
@@ -77,11 +77,11 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
      * The specification's state after the step, if the implementation is exactly in it and the step invariants and the
      * design's own invariants hold; otherwise null.
      */
-    private @Nullable Machine equalState(TakenStep step) {
+    private @Nullable Machine stateIfExactlyEqual(TakenStep step) {
         Machine spec = step.after();
         if (!impl.matchesExactly(spec)
                 || !oracle.brokenStepInvariants(step).isEmpty()
-                || !impl.ownProperties().broken(spec).isEmpty()) {
+                || !impl.ownProperties().brokenInvariants(spec).isEmpty()) {
             return null;
         }
         impl.kernel().checkRep();
@@ -100,7 +100,7 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
         }
         Machine chosen = impl.abstraction().withActualTags(spec);
         boolean tagsAreEqual = chosen == spec;
-        boolean tagsMayDiffer = compare.refines();
+        boolean tagsMayDiffer = compare.permitsDesignChoices();
         return (tagsAreEqual || tagsMayDiffer) && mapsStoredTags(chosen) ? chosen : null;
     }
 

@@ -8,12 +8,12 @@ import java.util.List;
  * Why the progress check of a state did not succeed.
  *
  * @param difference what should have happened, and what did
- * @param proven false if the check gave up at its limit, which is no failure of the design
+ * @param isProven false if the check gave up at its limit, which is no failure of the design
  * @param steps the steps from the checked state to the problem
  */
-public record Stall(Liveness property, Difference difference, boolean proven, List<Op> steps) {
+public record Stall(Liveness property, Difference difference, boolean isProven, List<Op> steps) {
     /** The failure of a run that reaches the state with this step, counted from 1. */
-    public Divergence at(int step) {
+    public Divergence toDivergence(int step) {
         return new Divergence(FailureClass.PROGRESS, step, List.of(difference), List.of(property.property()));
     }
 

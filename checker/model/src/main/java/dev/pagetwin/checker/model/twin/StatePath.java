@@ -79,7 +79,7 @@ public record StatePath(List<Part> parts) {
     }
 
     /** Returns this path with one more part in front, which has the given label. */
-    StatePath below(String label) {
+    StatePath prefixedWith(String label) {
         List<Part> longer = new ArrayList<>(parts);
         longer.add(0, new Part(label, ""));
         return new StatePath(longer);

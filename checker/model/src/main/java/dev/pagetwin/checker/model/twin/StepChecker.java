@@ -5,7 +5,7 @@ import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.LockRules;
 import dev.pagetwin.checker.model.guard.LostMemory;
-import dev.pagetwin.checker.model.twin.Implementation.Observed;
+import dev.pagetwin.checker.model.twin.Implementation.ObservedState;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.RepError;
 import dev.pagetwin.impl.Snapshot;
@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Decides whether a step of an implementation agrees with the specification. For each step, it does this:
  *
  * <ol>
- *   <li>Run it on the implementation, and pick the {@link Allowed} of the specification that fits it.
+ *   <li>Run it on the implementation, and pick the {@link AllowedOutcome} of the specification that fits it.
  *   <li>Observe the implementation's state.
  *   <li>Compare result and state: they must equal the allowed ones, or differ only as {@link Refinement} permits.
  *   <li>Check the invariants, the monitors, the design's own properties and the implementation's internal consistency.
@@ -70,11 +70,11 @@ public final class StepChecker {
         try {
             JudgedStep judged = compare == Compare.STATE
                     ? stepStrictly(op, before, number)
-                    : judge(op, before, impl.run(op), number);
+                    : judgeFinishedStep(op, before, impl.run(op), number);
             boolean hasPassed = judged.divergence() == null;
             return compare == Compare.PROGRESS && hasPassed ? checkProgress(judged, number) : judged;
         } catch (Throwable e) {
-            return crashed(op.apply(before), e, number);
+            return judgeCrash(op.apply(before), e, number);
         }
     }
 
@@ -82,8 +82,8 @@ public final class StepChecker {
      * Judges a step that the implementation has just run, with the result {@code answer}. The caller catches what the
      * design throws.
      */
-    JudgedStep judge(Op op, Machine before, Result answer, int number) {
-        Allowed allowed = Allowed.of(op, before, answer, impl, compare);
+    JudgedStep judgeFinishedStep(Op op, Machine before, Result answer, int number) {
+        AllowedOutcome allowed = AllowedOutcome.pickFor(op, before, answer, impl, compare);
         if (allowed.lostDirtyBit()) {
             // Another CPU has stored to a page during the step, but the page is clean. Let a monitor report that.
             impl.addLostDirtyBit();
@@ -96,11 +96,11 @@ public final class StepChecker {
         Outcome unchanged = new Outcome(Result.OK, spec);
         try {
             // Reading the state runs the design's code, so reset the budget that detects an endless loop.
-            HangDetector.begin(impl.kernel().geometry());
+            HangDetector.resetBudget(impl.kernel().geometry());
             return judgeAgainst(
-                    /* op= */ null, spec, Allowed.exactly(unchanged), Result.OK, /* events= */ List.of(), number);
+                    /* op= */ null, spec, AllowedOutcome.exactly(unchanged), Result.OK, /* events= */ List.of(), number);
         } catch (Throwable e) {
-            return crashed(unchanged, e, number);
+            return judgeCrash(unchanged, e, number);
         }
     }
 
@@ -111,7 +111,7 @@ public final class StepChecker {
      * @param answer the implementation's result
      */
     private JudgedStep judgeAgainst(
-            @Nullable Op op, Machine before, Allowed allowed, Result answer, List<HardwareEvent> events, int number) {
+            @Nullable Op op, Machine before, AllowedOutcome allowed, Result answer, List<HardwareEvent> events, int number) {
         Machine spec = allowed.machine();
         if (compare == Compare.RESULTS && answer.equals(allowed.result())) {
             return JudgedStep.passed(answer, spec, /* differsFromReference= */ false);
@@ -119,17 +119,17 @@ public final class StepChecker {
 
         // A design that may make its own choices has its tags read as they really are. Otherwise the differences that
         // no program can see are left out.
-        Observed after = compare.refines() ? impl.observeActualTags(spec) : impl.observe(spec);
+        ObservedState after = compare.permitsDesignChoices() ? impl.observeActualTags(spec) : impl.observe(spec);
 
         List<String> broken = brokenInvariants(spec, after);
         if (op != null) {
             // The step invariants must see the operation as the design has chosen to carry it out.
-            Op taken = compare.refines() ? Refinement.chosen(op, answer) : op;
+            Op taken = compare.permitsDesignChoices() ? Refinement.chosen(op, answer) : op;
             broken.addAll(oracle.brokenStepInvariants(new TakenStep(before, taken, answer, after.machine())));
         }
         broken.addAll(oracle.brokenMonitors(before, events));
-        broken.addAll(impl.ownProperties().broken(after.machine()));
-        if (compare.refines()) {
+        broken.addAll(impl.ownProperties().brokenInvariants(after.machine()));
+        if (compare.permitsDesignChoices()) {
             // Some properties describe only the reference's way of doing things. A legal choice may break them.
             broken.removeIf(property -> Refinement.permits(property, after.machine(), after.accounting(), events));
             // An invariant's name tells the user more, so a promise is named only if no invariant is broken.
@@ -144,18 +144,18 @@ public final class StepChecker {
         }
         // Throws if the kernel's data structures are inconsistent.
         impl.kernel().checkRep();
-        boolean differsFromReference = allowed.byChoice() || !after.machine().equals(spec);
+        boolean differsFromReference = allowed.differsFromReference() || !after.machine().equals(spec);
         // The next step starts from the observed state.
-        return JudgedStep.passed(answer, impl.adopted(after.machine()), differsFromReference);
+        return JudgedStep.passed(answer, impl.withSpreadDirtyBits(after.machine()), differsFromReference);
     }
 
     /** Whether the two sides differ, although the comparison leaves the design no choices. */
-    private boolean hasForbiddenDifference(Allowed allowed, Result answer, Observed after) {
-        return !compare.refines() && !differences(allowed, answer, after).isEmpty();
+    private boolean hasForbiddenDifference(AllowedOutcome allowed, Result answer, ObservedState after) {
+        return !compare.permitsDesignChoices() && !differences(allowed, answer, after).isEmpty();
     }
 
     /** The differences in the result and, unless only results are compared, in the state. */
-    private List<Difference> differences(Allowed allowed, Result answer, Observed after) {
+    private List<Difference> differences(AllowedOutcome allowed, Result answer, ObservedState after) {
         List<Difference> differences = new ArrayList<>();
         if (!answer.equals(allowed.result())) {
             differences.add(new Difference(StatePath.RESULT, allowed.result().text(), answer.text()));
@@ -170,7 +170,7 @@ public final class StepChecker {
      * Returns the name of the promise that a design breaks, as a list of one. Empty if the design differs from the
      * specification only by its legal choices.
      */
-    private static List<String> brokenPromise(Allowed allowed, Result answer, Observed after) {
+    private static List<String> brokenPromise(AllowedOutcome allowed, Result answer, ObservedState after) {
         // With the right result, the state shows which promise is broken, if any. A wrong result shows that by itself.
         DesignPromise promise = answer.equals(allowed.result())
                 ? Refinement.brokenBy(allowed.machine(), after.machine())
@@ -183,13 +183,13 @@ public final class StepChecker {
      * such as the PTEs that map it, and take quadratic time. A large machine skips these invariants if its mappings and
      * counts equal the specification's.
      */
-    private List<String> brokenInvariants(Machine spec, Observed after) {
+    private List<String> brokenInvariants(Machine spec, ObservedState after) {
         // brokenBy() returns null if the two states differ only by legal choices, so that the mappings are equal.
         boolean needsNoCounting = ModelSize.isLarge(spec.bounds())
                 && Refinement.brokenBy(spec, after.machine()) == null
                 && after.accounting().equals(impl.expectedAccounting(after.machine()));
         return needsNoCounting
-                ? oracle.judgeWithoutCounting(after.machine(), after.accounting())
+                ? oracle.brokenStateInvariantsWithoutCounting(after.machine(), after.accounting())
                 : oracle.brokenStateInvariants(after.machine(), after.accounting());
     }
 
@@ -201,39 +201,39 @@ public final class StepChecker {
         List<Difference> changes = new ArrayList<>();
         // Compare the states before the step runs. A difference has arisen between the steps, and is labelled so.
         for (Difference change : impl.differences(before, impl.observe(before))) {
-            changes.add(new Difference(change.place().below("between steps"), change.spec(), change.impl()));
+            changes.add(new Difference(change.place().prefixedWith("between steps"), change.spec(), change.impl()));
         }
         Kernel kernel = impl.kernel();
         boolean isRejected = op.guard(before) != null;
         boolean keepsSnapshot = isRejected && !ModelSize.isLarge(before.bounds()) && kernel.canSnapshot();
         Snapshot beforeRejection = keepsSnapshot ? kernel.snapshot() : null;
 
-        JudgedStep judged = judge(op, before, impl.run(op), number);
+        JudgedStep judged = judgeFinishedStep(op, before, impl.run(op), number);
 
         if (judged.divergence() == null && beforeRejection != null && !beforeRejection.equals(kernel.snapshot())) {
             changes.add(new Difference("internal state", "as before the rejection", "changed"));
         }
-        return changes.isEmpty() ? judged : judged.failedBy(changes, number);
+        return changes.isEmpty() ? judged : judged.withDifferences(changes, number);
     }
 
     /** Fails a step that has passed so far, if a call cannot finish or teardown leaks from the state after it. */
     private JudgedStep checkProgress(JudgedStep passed, int number) {
-        Stall stall = impl.stall();
+        Stall stall = impl.findStall();
         // A stall is not proven if the search for a way to finish has stopped at its limit of states.
-        if (stall != null && !stall.proven()) {
+        if (stall != null && !stall.isProven()) {
             throw new Unsupported(
                     "the progress check of step " + number + " gave up after " + LivenessCheck.MAX_STATES + " states");
         }
-        return stall == null ? passed : JudgedStep.failed(passed.outcome(), stall.at(number));
+        return stall == null ? passed : JudgedStep.failed(passed.outcome(), stall.toDivergence(number));
     }
 
     /**
      * Fails a step in which the implementation has thrown, either while running the step or while its state was read.
      */
-    JudgedStep crashed(Outcome specified, Throwable thrown, int number) {
+    JudgedStep judgeCrash(Outcome specified, Throwable thrown, int number) {
         Throwable failure = CaughtExceptions.findRealFailure(thrown);
-        List<String> broken = compare.refines() ? List.of(propertyBrokenBy(failure)) : List.of();
-        return JudgedStep.failed(specified, Divergence.thrown(number, failure, broken));
+        List<String> broken = compare.permitsDesignChoices() ? List.of(propertyBrokenBy(failure)) : List.of();
+        return JudgedStep.failed(specified, Divergence.ofException(number, failure, broken));
     }
 
     /** The name of the property that an exception violates, judged by the types of the exception and its causes. */

@@ -50,13 +50,13 @@ interface Stepper<S extends Object> {
     List<String> leakedTags(S state);
 
     /** Steps an implementation. Every method of the result changes the kernel's state. */
-    static Stepper<Snapshot> of(Kernel kernel, Abstraction abstraction, Bounds bounds) {
+    static Stepper<Snapshot> ofImplementation(Kernel kernel, Abstraction abstraction, Bounds bounds) {
         Machine boot = Machine.boot(bounds);
         return new Stepper<>() {
             @Override
             public Stepped<Snapshot> step(Snapshot state, Op op) {
                 kernel.restore(state);
-                return new Stepped<>(ResultDecoder.decode(Binding.of(op).ask(kernel, op)), kernel.snapshot(state));
+                return new Stepped<>(ResultDecoder.decode(Binding.forOperation(op).callWithHangDetection(kernel, op)), kernel.snapshot(state));
             }
 
             @Override

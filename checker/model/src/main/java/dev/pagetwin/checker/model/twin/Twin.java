@@ -43,7 +43,7 @@ public final class Twin {
     private final Compare compare;
 
     /** Is told about each step, to measure coverage. */
-    private final Observer observer;
+    private final RunObserver observer;
 
     /** Checks the invariants and the monitors. */
     private final Oracle oracle = new Oracle();
@@ -67,7 +67,7 @@ public final class Twin {
      * Whether the specification has adopted a choice of the design, and so may be in a state that it cannot reach
      * alone.
      */
-    private boolean hasAdopted;
+    private boolean hasAdoptedDesignChoice;
 
     /**
      * Boots the specification and the implementation.
@@ -76,7 +76,7 @@ public final class Twin {
      * @hidden
      */
     @API(status = API.Status.INTERNAL)
-    public Twin(Bounds bounds, Design design, Compare compare, Observer observer) {
+    public Twin(Bounds bounds, Design design, Compare compare, RunObserver observer) {
         this(bounds, design, boot(bounds, design, compare), compare, observer);
     }
 
@@ -86,11 +86,11 @@ public final class Twin {
      * @hidden
      */
     @API(status = API.Status.INTERNAL)
-    public Twin(Bounds bounds, Kernel kernel, Compare compare, Observer observer) {
+    public Twin(Bounds bounds, Kernel kernel, Compare compare, RunObserver observer) {
         this(bounds, /* design= */ null, new Implementation(kernel, bounds), compare, observer);
     }
 
-    private Twin(Bounds bounds, @Nullable Design design, Implementation impl, Compare compare, Observer observer) {
+    private Twin(Bounds bounds, @Nullable Design design, Implementation impl, Compare compare, RunObserver observer) {
         this.design = design;
         this.compare = compare;
         this.observer = observer;
@@ -106,8 +106,8 @@ public final class Twin {
      */
     private static Implementation boot(Bounds bounds, Design design, Compare compare) {
         // Tell the watchdog what to throw if the boot never returns. "loop" is the method in which the boot is stuck.
-        Watchdog.follow(loop -> {
-            throw UnshrunkFailure.atBoot(design, bounds, compare, Watchdog.hangIn(loop));
+        Watchdog.beginStep(loop -> {
+            throw UnshrunkFailure.atBoot(design, bounds, compare, Watchdog.errorForHangIn(loop));
         });
         try {
             return new Implementation(design.boot(bounds), bounds);
@@ -190,8 +190,8 @@ public final class Twin {
      * @hidden
      */
     @API(status = API.Status.INTERNAL)
-    public void report() {
-        oracle.report(observer);
+    public void reportCoverage() {
+        oracle.reportCoverage(observer);
     }
 
     /**
@@ -209,32 +209,32 @@ public final class Twin {
 
     /**
      * Like {@link #step}, but skips the state invariants if both sides end in the same state; see
-     * {@link RunShortcuts#stepQuickly}. That shortcut is valid only in states that the specification reaches by itself.
+     * {@link RunShortcuts#stepSkippingInvariants}. That shortcut is valid only in states that the specification reaches by itself.
      * Once it has adopted a choice of the design, every check runs.
      */
     @Nullable
-    Divergence stepQuickly(Op op) {
-        if (hasAdopted) {
+    Divergence stepSkippingInvariants(Op op) {
+        if (hasAdoptedDesignChoice) {
             return step(op);
         }
         Op taken = beginStep(op);
-        JudgedStep judged = shortcuts.stepQuickly(taken, machine, ops.size());
+        JudgedStep judged = shortcuts.stepSkippingInvariants(taken, machine, ops.size());
         return reportReachedConditions(finishStep(taken, judged));
     }
 
     /**
-     * Like {@link #step}, but does not compare the whole states; see {@link RunShortcuts#stepBriefly}. A bulk call (a
-     * whole system call over many pages) and a step that races with a memory access get {@link #stepQuickly} instead,
+     * Like {@link #step}, but does not compare the whole states; see {@link RunShortcuts#stepWithoutStateComparison}. A bulk call (a
+     * whole system call over many pages) and a step that races with a memory access get {@link #stepSkippingInvariants} instead,
      * because their effects show only in the whole state.
      */
     @Nullable
-    Divergence stepBriefly(Op op) {
+    Divergence stepWithoutStateComparison(Op op) {
         boolean racesWithAccess = Raced.accessDuring(op) != null;
         if (racesWithAccess || Raced.without(op) instanceof Bulk) {
-            return stepQuickly(op);
+            return stepSkippingInvariants(op);
         }
         Op taken = beginStep(op);
-        return finishStep(taken, shortcuts.stepBriefly(taken, machine, ops.size()));
+        return finishStep(taken, shortcuts.stepWithoutStateComparison(taken, machine, ops.size()));
     }
 
     /** Judges the current state with every check. A divergence gets the number of the last step. */
@@ -275,9 +275,9 @@ public final class Twin {
     private @Nullable Divergence finishStep(Op op, JudgedStep judged) {
         Result result = judged.outcome().result();
         results.add(result);
-        observer.stepped(machine, op, result);
-        if (judged.differs()) {
-            observer.differed(op);
+        observer.onStep(machine, op, result);
+        if (judged.differsFromReference()) {
+            observer.onDesignChoice(op);
         }
         return moveToState(judged);
     }
@@ -285,7 +285,7 @@ public final class Twin {
     /** Makes the state after a judged step the current state. Returns the failure of that step, or null. */
     private @Nullable Divergence moveToState(JudgedStep judged) {
         machine = judged.outcome().machine();
-        hasAdopted |= judged.differs();
+        hasAdoptedDesignChoice |= judged.differsFromReference();
         divergence = judged.divergence();
         // Some monitors do not fail a step, but ask that a person reviews it. Pass their names on.
         oracle.reportReviews(observer);
@@ -298,7 +298,7 @@ public final class Twin {
      */
     private @Nullable Divergence reportReachedConditions(@Nullable Divergence failure) {
         if (failure == null) {
-            impl.ownProperties().reached(machine).forEach(observer::sometimes);
+            impl.ownProperties().conditionsReached(machine).forEach(observer::onConditionChecked);
         }
         return failure;
     }

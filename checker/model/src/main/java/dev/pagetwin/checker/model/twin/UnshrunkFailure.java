@@ -42,7 +42,7 @@ public final class UnshrunkFailure extends RuntimeException {
      */
     static UnshrunkFailure atBoot(Design design, Bounds bounds, Compare compare, Throwable crash) {
         List<Op> first = List.of(new Mmap(MmId.of(0), Va.of(0), /* len= */ 1, Prot.RW, /* mte= */ false));
-        Divergence divergence = Divergence.thrown(/* step= */ 1, crash, /* broken= */ List.of());
+        Divergence divergence = Divergence.ofException(/* step= */ 1, crash, /* broken= */ List.of());
         return new UnshrunkFailure(
                 "The implementation fails while it boots, before step 1.", design, bounds, compare, first, divergence);
     }
@@ -54,7 +54,7 @@ public final class UnshrunkFailure extends RuntimeException {
      */
     static UnshrunkFailure endless(
             Design design, Bounds bounds, Compare compare, List<Op> ops, StackTraceElement loop) {
-        Divergence divergence = Divergence.thrown(ops.size(), Watchdog.hangIn(loop), /* broken= */ List.of());
+        Divergence divergence = Divergence.ofException(ops.size(), Watchdog.errorForHangIn(loop), /* broken= */ List.of());
         String reason = "The step was given up after " + Watchdog.MAX_SECONDS + " seconds of CPU time.";
         UnshrunkFailure failure = new UnshrunkFailure(reason, design, bounds, compare, ops, divergence);
         failure.isEndless = true;

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.model.script.steps.StepFile;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
@@ -85,7 +85,7 @@ public final class CompiledDesigns {
     /** Takes steps that semicolons or line breaks separate, without the cleanup. */
     public static LiveRun take(Design design, Compare compare, String steps) throws CexException {
         StepFile file = StepFile.parse("test.steps", steps.replace("; ", "\n").getBytes(StandardCharsets.UTF_8));
-        LiveRun run = new LiveRun(new Twin(file.bounds(design), design, compare, Observer.NONE));
+        LiveRun run = new LiveRun(new Twin(file.bounds(design), design, compare, RunObserver.NONE));
         file.runIn(run);
         return run;
     }

@@ -227,7 +227,7 @@ class ContpteReachTest {
         Coverage seen = new Coverage();
         Twin twin = new Twin(bounds, Designs.reference(), Compare.STATE, seen);
         ops.forEach(op -> assertThat(twin.step(op)).as("%s", op).isNull());
-        twin.report();
+        twin.reportCoverage();
         assertThat(seen.blocks())
                 .containsKeys(
                         BlockChange.INSTALLED_CONT,

@@ -215,8 +215,8 @@ class SymmetryTest {
         for (int slot = 0; slot < b.slots(); slot++) {
             StringBuilder text = new StringBuilder();
             if (hiddenState != null) {
-                text.append(hiddenState.data(slot)).append(hiddenState.kept(slot) ? 'r' : '-');
-                for (int granule = 0; hiddenState.kept(slot) && granule < b.granules(); granule++) {
+                text.append(hiddenState.data(slot)).append(hiddenState.hasSavedTags(slot) ? 'r' : '-');
+                for (int granule = 0; hiddenState.hasSavedTags(slot) && granule < b.granules(); granule++) {
                     text.append(hiddenState.savedTag(slot, granule));
                 }
             }

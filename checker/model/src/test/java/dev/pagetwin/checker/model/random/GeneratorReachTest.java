@@ -43,7 +43,7 @@ class GeneratorReachTest {
             for (int i = 0; i < run.length() && coverage.steps() < end; i++) {
                 Op op = run.nextOrNearMiss(machine);
                 Outcome outcome = op.apply(machine);
-                coverage.stepped(machine, op, outcome.result());
+                coverage.onStep(machine, op, outcome.result());
                 machine = outcome.machine();
             }
         }

@@ -51,9 +51,9 @@ class CheckReportTest {
             Op op = kind.all(preset.bounds().withOrder(1)).get(0);
             boolean left = List.of(without).contains(kind.name());
             Result result = left ? new Result.Rejected(Rejection.NO_SUCH_MM) : Result.OK;
-            coverage.stepped(Machine.boot(preset.bounds()), op, result);
+            coverage.onStep(Machine.boot(preset.bounds()), op, result);
         }
-        CheckReport.propertyNames().forEach(name -> coverage.judged(name, 1));
+        CheckReport.propertyNames().forEach(name -> coverage.onPreconditionHits(name, 1));
         return coverage;
     }
 

@@ -91,7 +91,7 @@ class FailureTextTest {
         List<Op> raced = new ArrayList<>(natural.ops());
         raced.add(2, raced.remove(4));
 
-        assertThat(StepGroups.of(natural.bounds(), raced).overlaps()).isPositive();
+        assertThat(StepGroups.groupByCall(natural.bounds(), raced).overlaps()).isPositive();
         assertThat(ExhaustiveTraceSimplifier.simplifyKeepingLength(Presets.get(bug.preset()), bug.design(), natural.compare(), raced, bug.mustBreak())
                         .ops())
                 .isEqualTo(natural.ops());

@@ -44,7 +44,7 @@ class FastComparisonTest {
             Generator.RandomRun randomRun = generator.randomRun(seed);
             for (int i = 0; i < randomRun.length(); i++) {
                 m = randomRun.next(m).apply(m).machine();
-                counted.count(m);
+                counted.recomputeFor(m);
                 assertThat(counted.accounting()).isEqualTo(Accounting.of(m));
             }
         }
@@ -66,13 +66,13 @@ class FastComparisonTest {
                     for (int i = 0; i < Math.min(randomRun.length(), STEPS); i++) {
                         Op op = randomRun.next(last.getLast());
                         try {
-                            Binding.of(op).ask(kernel, op);
+                            Binding.forOperation(op).callWithHangDetection(kernel, op);
                         } catch (RuntimeException e) {
                             return; // A buggy kernel may also throw.
                         }
                         last.add(op.apply(last.getLast()).machine());
                         for (Machine m : last) {
-                            counted.count(m);
+                            counted.recomputeFor(m);
                             if (abstraction.matchesExactly(m, counted)) {
                                 assertThat(abstraction.machine(m)).isEqualTo(m);
                                 assertThat(abstraction.accounting(m)).isEqualTo(Accounting.of(m));

@@ -31,7 +31,7 @@ class FastPathsTest {
     void fastPathsAcceptOnlyWhatTheRuleAccepts(String id, Compare compare) throws Exception {
         SeededBug bug = SeededBugs.named(id);
         Counterexample cex = Counterexamples.load(bug.file());
-        Supplier<Twin> boot = () -> new Twin(cex.bounds(), bug.design(), compare, Observer.NONE);
+        Supplier<Twin> boot = () -> new Twin(cex.bounds(), bug.design(), compare, RunObserver.NONE);
         Twin byRule = boot.get();
         Twin quickly = boot.get();
         Twin briefly = boot.get();
@@ -41,8 +41,8 @@ class FastPathsTest {
             Machine before = byRule.machine();
             Divergence divergence = byRule.step(op);
 
-            assertThat(quickly.stepQuickly(op)).isEqualTo(divergence);
-            assertThat(briefly.stepBriefly(op) == null && briefly.checkState() == null)
+            assertThat(quickly.stepSkippingInvariants(op)).isEqualTo(divergence);
+            assertThat(briefly.stepWithoutStateComparison(op) == null && briefly.checkState() == null)
                     .as("passes as a brief step")
                     .isEqualTo(divergence == null);
             boolean passesInPieces = passes(inPieces, op, before, compare);
@@ -59,7 +59,7 @@ class FastPathsTest {
 
     /** The pieces as the exhaustive search puts them together. */
     private static boolean passes(QuickChecks checks, Op op, Machine before, Compare compare) {
-        Predicate<Outcome> isInState = outcome -> compare.refines()
+        Predicate<Outcome> isInState = outcome -> compare.permitsDesignChoices()
                 ? checks.isExactlyInValidState(outcome.machine())
                 : checks.isConsistent(outcome.machine());
         Outcome specified = op.apply(before);
@@ -67,14 +67,14 @@ class FastPathsTest {
             return checks.isRejected(op, op.guard(before)) && isInState.test(specified);
         }
         if (!(op instanceof Raced raced)) {
-            return checks.step(Binding.of(op), op, before, specified.result()) != QuickChecks.WRONG
+            return checks.runAndCheckEvents(Binding.forOperation(op), op, before, specified.result()) != QuickChecks.WRONG
                     && isInState.test(specified);
         }
-        QuickChecks.Race race = checks.race(raced, before);
-        return race.monitorsMet() != QuickChecks.WRONG
-                && (race.mark() == null
+        QuickChecks.RacedStepResult race = checks.runWithRace(raced, before);
+        return race.appliedMonitors() != QuickChecks.WRONG
+                && (race.hardwareUpdate() == null
                         || Raced.accessDuring(raced)
-                                .outcomes(before, race.mark().contiguous(), raced::apply)
+                                .outcomes(before, race.hardwareUpdate().contiguous(), raced::apply)
                                 .stream()
                                 .filter(outcome -> outcome.result().equals(race.result()))
                                 .anyMatch(isInState));

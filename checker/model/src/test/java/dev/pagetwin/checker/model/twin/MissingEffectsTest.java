@@ -31,7 +31,7 @@ class MissingEffectsTest {
         Generator generator = new Generator(preset);
         Set<String> broken = new HashSet<>();
         for (int seed = 0; seed < 200 && !broken.contains(monitor); seed++) {
-            Twin twin = new Twin(preset.bounds(), Designs.reference(), Compare.STATE, Observer.NONE);
+            Twin twin = new Twin(preset.bounds(), Designs.reference(), Compare.STATE, RunObserver.NONE);
             omit(twin.implementation(), caller, event);
             Generator.RandomRun run = generator.randomRun(seed);
             Divergence divergence = null;

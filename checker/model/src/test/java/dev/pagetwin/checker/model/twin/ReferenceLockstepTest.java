@@ -41,7 +41,7 @@ class ReferenceLockstepTest {
     }
 
     private static void writesToTheZeroPage(Bounds bounds) {
-        Twin twin = new Twin(bounds, ContpteDesign.PER_PAGE, Compare.STATE, Observer.NONE);
+        Twin twin = new Twin(bounds, ContpteDesign.PER_PAGE, Compare.STATE, RunObserver.NONE);
         MmId mm = MmId.of(0);
         Va va = Va.of(0);
         assertThat(twin.step(new Mmap(mm, va, 1, Prot.RW, true))).isNull();
@@ -51,7 +51,7 @@ class ReferenceLockstepTest {
 
     private static void agrees(Preset preset, Generator generator, int seed, Design design) {
         Bounds bounds = preset.bounds();
-        Twin twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
+        Twin twin = new Twin(bounds, design, Compare.STATE, RunObserver.NONE);
         Generator.RandomRun randomRun = generator.randomRun(seed);
         for (int i = 0; i < 60; i++) {
             assertThat(twin.step(randomRun.nextOrNearMiss(twin.machine()))).isNull();

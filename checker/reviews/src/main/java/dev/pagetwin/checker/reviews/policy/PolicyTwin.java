@@ -3,7 +3,7 @@ package dev.pagetwin.checker.reviews.policy;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -21,7 +21,7 @@ final class PolicyTwin {
 
     /** Creates the specification and the implementation in their initial states. */
     public PolicyTwin(Bounds bounds, Design design) {
-        twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
+        twin = new Twin(bounds, design, Compare.STATE, RunObserver.NONE);
         usage = new TagStorageUsage(bounds);
     }
 

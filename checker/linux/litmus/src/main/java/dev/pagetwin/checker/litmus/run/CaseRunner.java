@@ -162,7 +162,7 @@ public final class CaseRunner {
             } else {
                 findings.addOutcome(outcome, new SizedRun(bounds, stepsOfCalls), caseRun);
             }
-            work += (1L + run.ops().size()) * (FIXED_WORK_PER_STEP + ModelSize.entries(bounds));
+            work += (1L + run.ops().size()) * (FIXED_WORK_PER_STEP + ModelSize.stateEntries(bounds));
         }
         // The notes name the test's settings that have had no effect in any run.
         List<String> notes = findings.outcomes.isEmpty() ? List.of() : effects.notes(testCase.sweptFailureCall());
@@ -178,10 +178,10 @@ public final class CaseRunner {
     }
 
     private LiveRun boot(Bounds bounds) throws NotApplicable {
-        LiveRun run = LiveRun.boot(bounds, design, compare).withShortcuts().limitedTo(MAX_STEPS);
+        LiveRun run = LiveRun.boot(bounds, design, compare).skippingInvariantsWhileEqual().limitedTo(MAX_STEPS);
         // On a large machine, compare only every MAX_STEPS steps. No run is longer than that, so this turns the
         // comparison after each step off.
-        return ModelSize.entries(bounds) > MAX_SIZE_COMPARED_EACH_STEP ? run.compareEvery(MAX_STEPS) : run;
+        return ModelSize.stateEntries(bounds) > MAX_SIZE_COMPARED_EACH_STEP ? run.compareEvery(MAX_STEPS) : run;
     }
 
     /**

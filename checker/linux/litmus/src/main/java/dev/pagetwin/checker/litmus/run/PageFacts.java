@@ -68,7 +68,7 @@ final class PageFacts {
         this.dirtyBits = dirtyBits;
         this.m = run.machine();
         this.mm = mm;
-        this.encodedPtes = run.twin().implementation().words(m);
+        this.encodedPtes = run.twin().implementation().rawPtesByAddress(m);
         this.hasLockedVma = m.mms().any(space -> space.vmas().any(Vma::locked));
     }
 

@@ -89,7 +89,7 @@ final class SimplicityRanking {
 
     /** Groups the steps of a run into the calls that they belong to, and measures how much those calls overlap. */
     StepGroups groupIntoCalls(List<Op> ops) {
-        return StepGroups.of(bounds, ops);
+        return StepGroups.groupByCall(bounds, ops);
     }
 
     /** The sort key: mm, operation, arguments. Operations without an mm sort last, so user space acts first. */

@@ -118,7 +118,7 @@ public final class SizeShrinker {
 
     /** Whether a run is large or long enough for this stage. */
     public static boolean appliesTo(Bounds bounds, int steps) {
-        return steps > LONG_RUN || ModelSize.entries(bounds) > TINY_ENTRIES || bounds.granules() > TINY_GRANULES;
+        return steps > LONG_RUN || ModelSize.stateEntries(bounds) > TINY_ENTRIES || bounds.granules() > TINY_GRANULES;
     }
 
     /**
@@ -147,7 +147,7 @@ public final class SizeShrinker {
                     // The minimiser stops at its own limit, or when the work is used up, or at an interrupt.
                     ShrinkBudget.DEFAULT.withStop(() -> workLeft <= 0 || stop.shouldStop()));
         } catch (NoFailureToShrink e) {
-            throw design.notRepeated();
+            throw design.exceptionForUnrepeatedFailure();
         }
     }
 
@@ -365,7 +365,7 @@ public final class SizeShrinker {
     }
 
     private static long sizeOf(SizedRun run) {
-        return (long) run.ops().size() * ModelSize.entries(run.bounds());
+        return (long) run.ops().size() * ModelSize.stateEntries(run.bounds());
     }
 
     /**
@@ -373,7 +373,7 @@ public final class SizeShrinker {
      */
     private void charge(Bounds bounds, int steps, int briefSteps) {
         // The work of one full comparison. The granules of a page add a small share to the entries.
-        long comparisonWork = ModelSize.entries(bounds) + bounds.granules() / BRIEF_ONE_IN;
+        long comparisonWork = ModelSize.stateEntries(bounds) + bounds.granules() / BRIEF_ONE_IN;
         if (ModelSize.isLarge(bounds)) {
             // Frames cost several times as much as empty PTEs and slots, the more so in large folios.
             comparisonWork += (long) bounds.pages() * (FRAME_WORK + bounds.order());

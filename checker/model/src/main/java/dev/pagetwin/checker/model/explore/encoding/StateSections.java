@@ -121,7 +121,7 @@ final class StateSections {
 
     private void putHiddenStateOfSlot(HiddenState hidden, int slot, Bits out) {
         out.put(hidden.data(slot), VALUE_BITS);
-        boolean hasSavedTags = hidden.kept(slot);
+        boolean hasSavedTags = hidden.hasSavedTags(slot);
         out.put(hasSavedTags ? 1 : 0, 1);
         for (int granule = 0; hasSavedTags && granule < bounds.granules(); granule++) {
             out.put(hidden.savedTag(slot, granule), VALUE_BITS);

@@ -135,7 +135,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
             RunBatch batch, RunSchedule schedule, Predicate<RandomSearch.Found> wanted) {
         RunBatch.Executed executed = batch.execute(schedule, wanted);
         if (executed.found() == null && executed.unwanted().isEmpty()) {
-            throw design.notRepeated();
+            throw design.exceptionForUnrepeatedFailure();
         }
         return executed;
     }

@@ -202,10 +202,10 @@ final class Activities extends KernelGoals {
         return switch (kind) {
             case READ -> faultIn(mm, va, /* write= */ false, /* preferred= */ Goal.REACHED);
             case READ_BYPASSING_SWAP_CACHE -> faultIn(mm, va, /* write= */ false, now -> bypassingSwapInStep(now, mm));
-            case READ_FREEING_SLOT -> faultIn(mm, va, /* write= */ false, now -> first(now, new SwapInFree.Slot(mm)));
+            case READ_FREEING_SLOT -> faultIn(mm, va, /* write= */ false, now -> firstPossible(now, new SwapInFree.Slot(mm)));
             case READ_WHOLE_FOLIO -> faultIn(mm, va, /* write= */ false, now -> largeSwapInStep(now, mm));
             case WRITE -> write(mm, va);
-            case GUP_WRITE -> step(new GupWrite(mm, va, /* data= */ 1));
+            case GUP_WRITE -> goalOfOneStep(new GupWrite(mm, va, /* data= */ 1));
             case FORK -> fork(m, mm);
             case MOVE -> move(mm, start, va);
             case PROTECT -> protect(m.mm(mm).vmas().at(va), mm, start, va);
@@ -243,7 +243,7 @@ final class Activities extends KernelGoals {
 
     /** The step of a swap fault that reads one page and bypasses the swap cache, or null if that is not possible. */
     private @Nullable Op bypassingSwapInStep(Machine m, MmId mm) {
-        return withFrames(m, /* order= */ 0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
+        return withFreeFrames(m, /* order= */ 0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
     }
 
     /**
@@ -254,8 +254,8 @@ final class Activities extends KernelGoals {
         int order = m.bounds().order();
         Op read = order == 0
                 ? null
-                : withFrames(m, order, page -> new LargeSwapIn.Read(mm, page, order, /* bypass= */ false));
-        return read != null ? read : first(m, new LargeSwapIn.Map(mm));
+                : withFreeFrames(m, order, page -> new LargeSwapIn.Read(mm, page, order, /* bypass= */ false));
+        return read != null ? read : firstPossible(m, new LargeSwapIn.Map(mm));
     }
 
     /**
@@ -287,11 +287,11 @@ final class Activities extends KernelGoals {
         return switch (kind) {
             case SWAP_OUT -> reclaim(head);
             case WRITE_BACK -> writeBack(head);
-            case FREE_SWAP -> step(new FreeSwap(head));
+            case FREE_SWAP -> goalOfOneStep(new FreeSwap(head));
             case MIGRATE -> withMigrationEntries(head, allocateAndCopy(m, head));
             case MIGRATE_ALLOCATING_FIRST -> migrateAllocatingFirst(m, head);
             case MIGRATE_AND_UNDO ->
-                withMigrationEntries(head, allocateAndCopy(m, head).then(step(new Migrate.Undo(head))));
+                withMigrationEntries(head, allocateAndCopy(m, head).then(goalOfOneStep(new Migrate.Undo(head))));
             case SPLIT -> m.folio(head).large() ? splitIntoPages(head) : Goal.REACHED;
             default -> Goal.REACHED;
         };
@@ -299,13 +299,13 @@ final class Activities extends KernelGoals {
 
     /** Reads a slot into the swap cache. The goal has no step if the slot is null. */
     private Goal readahead(@Nullable SlotId slot) {
-        Goal read = now -> slot == null ? null : withFrames(now, /* order= */ 0, frame -> new Readahead(slot, frame));
+        Goal read = now -> slot == null ? null : withFreeFrames(now, /* order= */ 0, frame -> new Readahead(slot, frame));
         return read.once();
     }
 
     private Goal splitIntoPages(Pfn head) {
         Op split = new Split(head, /* busy= */ false, /* into= */ 0, /* uneven= */ false);
-        return withMigrationEntries(head, step(split));
+        return withMigrationEntries(head, goalOfOneStep(split));
     }
 
     /** The frame that holds the page of an address, in the swap cache, the page cache or a PTE; null if none does. */
@@ -364,7 +364,7 @@ final class Activities extends KernelGoals {
 
     /** Pins a page for writing if that is allowed, and otherwise for reading. */
     Goal pin(MmId mm, Va va) {
-        return step(new Pin(mm, va, /* write= */ true), new Pin(mm, va, /* write= */ false));
+        return goalOfOneStep(new Pin(mm, va, /* write= */ true), new Pin(mm, va, /* write= */ false));
     }
 
     /**
@@ -373,7 +373,7 @@ final class Activities extends KernelGoals {
      */
     Goal write(MmId mm, Va va) {
         // Stg is the instruction that stores the tag of one granule.
-        Goal store = m -> first(m, new Stg(mm, va, /* granule= */ 0, unusedTag(m)), new Store(mm, va, /* data= */ 1));
+        Goal store = m -> firstPossible(m, new Stg(mm, va, /* granule= */ 0, unusedTag(m)), new Store(mm, va, /* data= */ 1));
         return faultIn(mm, va, /* write= */ true, /* preferred= */ Goal.REACHED).then(store.once());
     }
 
@@ -418,13 +418,13 @@ final class Activities extends KernelGoals {
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
         int order = m.bounds().order();
         Va folioStart = Va.of(va.index() - va.index() % folioPages);
-        Op large = order == 0 ? null : withFrames(m, order, page -> new Large.Fault(mm, folioStart, order, page));
+        Op large = order == 0 ? null : withFreeFrames(m, order, page -> new Large.Fault(mm, folioStart, order, page));
         return large != null ? large : super.anonymousFault(m, mm, va, write);
     }
 
     /** Begins a system call with the first of the choices that is enabled, and finishes it. */
     private Goal call(MmId mm, Op... choices) {
-        return step(choices).then(finishCall(mm));
+        return goalOfOneStep(choices).then(finishCall(mm));
     }
 
     // ---- the kernel
@@ -434,7 +434,7 @@ final class Activities extends KernelGoals {
      * {@code Pageout} has the steps for shmem.
      */
     private Goal reclaim(Pfn head) {
-        return swapOut(head).then(step(new Reclaim.Putback(head), new Pageout.Putback(head)));
+        return swapOut(head).then(goalOfOneStep(new Reclaim.Putback(head), new Pageout.Putback(head)));
     }
 
     /** Follows a swap-out only until the folio is clean in the swap cache, and then ends the reclaim. */
@@ -447,7 +447,7 @@ final class Activities extends KernelGoals {
         };
         // One of these steps ends the reclaim and leaves the folio in memory.
         return untilClean.then(
-                step(new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head)));
+                goalOfOneStep(new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head)));
     }
 
     /** If the page has a swap slot: begins or continues a swapoff, brings the page back, and turns swap on again. */
@@ -459,39 +459,39 @@ final class Activities extends KernelGoals {
         // This goal removes the first folio from the swap cache that can be removed.
         Goal freeSwap = now -> {
             Op[] removals = now.folios().keys().stream().map(FreeSwap::new).toArray(Op[]::new);
-            return first(now, removals);
+            return firstPossible(now, removals);
         };
-        return step(new Swapoff(device))
+        return goalOfOneStep(new Swapoff(device))
                 .then(unuse(mm, va))
                 .then(freeSwap.once())
-                .then(step(new Swapoff.Finish(device)))
-                .then(step(new Swapon(device)));
+                .then(goalOfOneStep(new Swapoff.Finish(device)))
+                .then(goalOfOneStep(new Swapon(device)));
     }
 
     /** Isolates a folio, allocates its destination, and only then unmaps and copies it. */
     private Goal migrateAllocatingFirst(Machine m, Pfn head) {
-        Goal allocate = now -> withFrames(now, m.folio(head).order(), to -> new MigrateAlloc(head, to));
+        Goal allocate = now -> withFreeFrames(now, m.folio(head).order(), to -> new MigrateAlloc(head, to));
         Goal copy = now -> {
             boolean awaitsCopy = !now.free(head) && now.folio(head).awaitsCopy();
             return awaitsCopy
-                    ? first(now, new Migrate.Copy(head, now.folio(head).destination()))
+                    ? firstPossible(now, new Migrate.Copy(head, now.folio(head).destination()))
                     : null;
         };
         // withMigrationEntries() skips its own Isolate step here, because the folio is isolated already.
-        return step(new Migrate.Isolate(head)).then(allocate.once()).then(withMigrationEntries(head, copy));
+        return goalOfOneStep(new Migrate.Isolate(head)).then(allocate.once()).then(withMigrationEntries(head, copy));
     }
 
     /** The one step of a migration that allocates the destination and copies the folio to it. */
     private Goal allocateAndCopy(Machine m, Pfn head) {
-        Goal copy = now -> withFrames(now, m.folio(head).order(), to -> new Migrate.Copy(head, to));
+        Goal copy = now -> withFreeFrames(now, m.folio(head).order(), to -> new Migrate.Copy(head, to));
         return copy.once();
     }
 
     /** Replaces a folio's PTEs by migration entries, does some work, and maps it again. */
     private Goal withMigrationEntries(Pfn head, Goal work) {
         // This goal takes one Unmap step for each PTE that maps the folio.
-        Goal unmapEverywhere = m -> atMapping(m, head, Migrate.Unmap::new);
-        return step(new Migrate.Isolate(head)).then(unmapEverywhere).then(work).then(this::stepToEndMigration);
+        Goal unmapEverywhere = m -> firstPossibleAtMappings(m, head, Migrate.Unmap::new);
+        return goalOfOneStep(new Migrate.Isolate(head)).then(unmapEverywhere).then(work).then(this::stepToEndMigration);
     }
 
     /** The next step towards unlocking any folio that a migration has locked, or null if there is no such step. */

@@ -98,8 +98,8 @@ public final class ActivityRun {
         run.take(activities.mmap(first, /* mte= */ !startsUntagged));
         for (Va va : bounds.vaIds().subList(0, bounds.vas() / 2)) {
             if (random.nextBoolean()) {
-                run.reach(activities.write(first, va));
-                run.reach(activities.enableTags(first, va));
+                run.takeStepsOf(activities.write(first, va));
+                run.takeStepsOf(activities.enableTags(first, va));
             }
         }
         for (int i = 0; i < ACTIVITIES && !run.isOver(); i++) {
@@ -119,7 +119,7 @@ public final class ActivityRun {
         // There is no activity for exit. Instead, half of the forks become an exit if another process exists.
         if (kind == Kind.FORK && m.mms().size() > 1 && random.nextBoolean()) {
             finishAll();
-            cleanup.call(new Exit(mm));
+            cleanup.makeCall(new Exit(mm));
             return;
         }
         // Usually stay on the same page, so that it builds up a history.
@@ -181,7 +181,7 @@ public final class ActivityRun {
         }
         // Under refinement a design may allocate differently from the reference, so any of its allocations may be
         // failed.
-        boolean failsAnyAllocation = run.twin().comparison().refines() && random.nextBoolean();
+        boolean failsAnyAllocation = run.twin().comparison().permitsDesignChoices() && random.nextBoolean();
         Op failing = save.withTagalloc(failsAnyAllocation ? RandomGoals.anyFailure(bounds, random) : Op.Alloc.FAILS);
         boolean isEnabled = failing.guard(run.machine()) == null;
         return isEnabled && run.allows(failing) ? failing : op;

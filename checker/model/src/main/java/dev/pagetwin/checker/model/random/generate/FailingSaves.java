@@ -78,7 +78,7 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         int subsetsOfPages = 1 << pages();
         for (int taggedPageMask = 1; taggedPageMask < subsetsOfPages; taggedPageMask++) {
             // A design that must match the reference exactly allocates once for each tagged page.
-            int maxAllocations = run.twin().comparison().refines()
+            int maxAllocations = run.twin().comparison().permitsDesignChoices()
                     ? MAX_ALLOCATIONS_PER_PAGE * pages()
                     : Integer.bitCount(taggedPageMask);
             failEachAllocation(run, taggedPageMask, /* savedBefore= */ false, maxAllocations);
@@ -115,10 +115,10 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         // To save time, the states are compared after every step only during the swap-out.
         run.compareEvery(Integer.MAX_VALUE);
         run.takeIfEnabled(activities.mmap(MM, /* mte= */ false));
-        run.reach(activities.write(MM, START));
+        run.takeStepsOf(activities.write(MM, START));
         storeTags(run, activities, taggedPageMask);
         if (savedBefore) {
-            run.reach(activities.begin(new Activity(Kind.WRITE_BACK, MM), run.machine()));
+            run.takeStepsOf(activities.begin(new Activity(Kind.WRITE_BACK, MM), run.machine()));
             storeTags(run, activities, taggedPageMask);
         }
         run.compareEvery(1);
@@ -132,8 +132,8 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         for (int page = 0; page < pages(); page++) {
             boolean isTagged = (taggedPageMask & (1 << page)) != 0;
             if (isTagged) {
-                run.reach(activities.enableTags(MM, START.plus(page)));
-                run.reach(activities.write(MM, START.plus(page)));
+                run.takeStepsOf(activities.enableTags(MM, START.plus(page)));
+                run.takeStepsOf(activities.write(MM, START.plus(page)));
             }
         }
     }
@@ -150,7 +150,7 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
             boolean injects = op instanceof SavesTags && injected.guard(run.machine()) == null && run.allows(injected);
             lastStepSucceeded = run.take(injects ? injected : op);
             if (injects) {
-                allocations = Math.max(allocations, run.twin().implementation().allocations());
+                allocations = Math.max(allocations, run.twin().implementation().allocationsOfLastStep());
             }
         }
         return allocations;

@@ -223,7 +223,7 @@ public final class Generator {
                     boolean inCall = isAnyProcessInCall(run.machine());
                     for (int i = 0; i < PROBES_PER_STEP; i++) {
                         Op probedStep = probe(inCall);
-                        run.probe(probedStep);
+                        run.probeRejection(probedStep);
                     }
                 }
                 run.take(testsRejections ? nextOrNearMiss(run.machine()) : next(run.machine()));
@@ -281,7 +281,7 @@ public final class Generator {
                 remainingWeights[kind] = 0;
             }
             // No step was worth taking. Finish some work in progress, or else take the first enabled step after all.
-            Op finishing = goals.finish().next(m);
+            Op finishing = goals.finishAllWork().next(m);
             return finishing == null ? firstEnabled : finishing;
         }
 

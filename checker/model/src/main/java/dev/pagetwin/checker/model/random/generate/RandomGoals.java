@@ -152,7 +152,7 @@ final class RandomGoals extends KernelGoals {
         SlotId slot = slotAt(m, mm, va);
         if (slot != null && random.oneIn(4)) {
             // A page with a swap slot: bring it back by swapoff.
-            return step(new Swapoff(m.bounds().swapDeviceOf(slot))).then(unuse(mm, va));
+            return goalOfOneStep(new Swapoff(m.bounds().swapDeviceOf(slot))).then(unuse(mm, va));
         }
         if (m.mm(mm).pmdMapped(va) && m.bounds().mms() > 1 && random.oneIn(4)) {
             // A huge page, on a machine with room for a second process: test its reuse after a fork.
@@ -164,8 +164,8 @@ final class RandomGoals extends KernelGoals {
             // A resident page without tags: enable them, and write.
             // The range is the whole PMD mapping at the address, or else the page alone.
             List<Va> range = m.mm(mm).pagesAt(va);
-            return step(new Mprotect(mm, range.get(0), range.size(), Prot.RW, /* mte= */ true))
-                    .then(finish())
+            return goalOfOneStep(new Mprotect(mm, range.get(0), range.size(), Prot.RW, /* mte= */ true))
+                    .then(finishAllWork())
                     .then(write(mm, va));
         }
         if (page != null && m.folio(page).large() && preset.isOn("split") && random.oneIn(3)) {
@@ -201,8 +201,8 @@ final class RandomGoals extends KernelGoals {
         boolean hasTags = m.mm(mm).vmas().at(va).mte();
         return hasTags || random.nextBoolean()
                 ? Goal.REACHED
-                : step(new Mprotect(mm, va, /* len= */ 1, Prot.RW, /* mte= */ true))
-                        .then(finish())
+                : goalOfOneStep(new Mprotect(mm, va, /* len= */ 1, Prot.RW, /* mte= */ true))
+                        .then(finishAllWork())
                         .then(write(mm, va));
     }
 
@@ -211,10 +211,10 @@ final class RandomGoals extends KernelGoals {
      * always split the mapping before they get there.
      */
     private Goal writeAfterChildExits(MmId mm, MmId child, Va va) {
-        return step(new Fork(mm, child))
-                .then(finish())
-                .then(step(new Exit(child)))
-                .then(finish())
+        return goalOfOneStep(new Fork(mm, child))
+                .then(finishAllWork())
+                .then(goalOfOneStep(new Exit(child)))
+                .then(finishAllWork())
                 .then(write(mm, va));
     }
 
@@ -228,9 +228,9 @@ final class RandomGoals extends KernelGoals {
         if (!hasContpte || !preset.isOn("batch") || random.nextBoolean()) {
             return Goal.REACHED;
         }
-        Goal clean = step(new Batch.Free(mm, va));
+        Goal clean = goalOfOneStep(new Batch.Free(mm, va));
         // Sometimes touch the page afterwards, so that its PTE is clean but young.
-        return preset.isOn("age") && random.oneIn(4) ? clean.then(step(new Age.Touch(mm, va))) : clean;
+        return preset.isOn("age") && random.oneIn(4) ? clean.then(goalOfOneStep(new Age.Touch(mm, va))) : clean;
     }
 
     /** Stores tags and perhaps data, if the page is writable. */
@@ -238,7 +238,7 @@ final class RandomGoals extends KernelGoals {
         Goal tagged = storeTags(mm, va);
         int dataValues = preset.bounds().data();
         return dataValues > 1 && random.nextBoolean()
-                ? tagged.then(step(new Store(mm, va, random.nextInt(dataValues))))
+                ? tagged.then(goalOfOneStep(new Store(mm, va, random.nextInt(dataValues))))
                 : tagged;
     }
 
@@ -253,7 +253,7 @@ final class RandomGoals extends KernelGoals {
             // Untagged data in tag storage must be migrated away when that storage is needed for tags.
             Region region = random.pick(m.bounds().regions());
             Pfn storageFrame = Pfn.of(region.tagStart() + random.nextInt(region.tagPages()));
-            Op inStorage = first(m, new Fault(mm, va, write, storageFrame));
+            Op inStorage = firstPossible(m, new Fault(mm, va, write, storageFrame));
             if (inStorage != null) {
                 return inStorage;
             }
@@ -264,7 +264,7 @@ final class RandomGoals extends KernelGoals {
             // The lambda below needs a variable that does not change.
             int order = tried;
             Va folioStart = Va.of(va.index() - va.index() % (1 << order));
-            Op large = withFrames(m, order, page -> new Large.Fault(mm, folioStart, order, page));
+            Op large = withFreeFrames(m, order, page -> new Large.Fault(mm, folioStart, order, page));
             // The step is null if no folio of this order can be faulted in here.
             if (large instanceof Large.Fault fault) {
                 return maybeWaitForTagStorage(m, fault);
@@ -284,7 +284,7 @@ final class RandomGoals extends KernelGoals {
             return fault;
         }
         // Prefer the allocation that waits. If the state does not allow it, take the ordinary fault.
-        return first(m, new TaggedAlloc.Large(fault.mm(), fault.va(), fault.order(), page), fault);
+        return firstPossible(m, new TaggedAlloc.Large(fault.mm(), fault.va(), fault.order(), page), fault);
     }
 
     // ---- patterns of tags
@@ -319,7 +319,7 @@ final class RandomGoals extends KernelGoals {
             case HEAP_OF_ANY_SCALE -> new TagHeap(mm, va, random.ofAnyScale(granules), tag);
         };
         // Store a single tag instead if the preset or the state does not allow the pattern.
-        return preset.enables(Ops.kindOf(preferred)) ? step(preferred, single) : step(single);
+        return preset.enables(Ops.kindOf(preferred)) ? goalOfOneStep(preferred, single) : goalOfOneStep(single);
     }
 
     /** Divides a page into equal parts, and tags the same granule of each part, like a header in each object. */
@@ -330,7 +330,7 @@ final class RandomGoals extends KernelGoals {
         int period = granules / stripeCount;
         Goal stripes = Goal.REACHED;
         for (int granule = firstLastOrRandomIndex(period); granule < granules; granule += period) {
-            stripes = stripes.then(step(new Stg(mm, va, granule, tag)));
+            stripes = stripes.then(goalOfOneStep(new Stg(mm, va, granule, tag)));
         }
         return stripes;
     }
@@ -349,7 +349,7 @@ final class RandomGoals extends KernelGoals {
             int tag = random.pick(List.of(0, Math.min(1, highestTag), highestTag, random.nextInt(highestTag + 1)));
             // A new page has tag 0 everywhere, so that tag needs no store.
             if (tag != 0) {
-                page = page.then(step(new Stg(mm, va, granule, tag)));
+                page = page.then(goalOfOneStep(new Stg(mm, va, granule, tag)));
             }
         }
         return page;
@@ -399,7 +399,7 @@ final class RandomGoals extends KernelGoals {
         return m -> {
             Op op = withoutFailures.next(m);
             // Inject a failure only into a step that saves tags, and only if the specification allows it to fail here.
-            if (op instanceof SavesTags save && first(m, save.withTagalloc(Op.Alloc.FAILS)) != null) {
+            if (op instanceof SavesTags save && firstPossible(m, save.withTagalloc(Op.Alloc.FAILS)) != null) {
                 return withFailures(save, failing.get(), m);
             }
             return op;
@@ -429,17 +429,17 @@ final class RandomGoals extends KernelGoals {
 
     /** Adapts the injected failures to how strictly the run compares the design with the specification. */
     RandomGoals forComparison(Compare compare) {
-        allowsAnyAllocations = compare.refines();
+        allowsAnyAllocations = compare.permitsDesignChoices();
         return this;
     }
 
     /** Splits a large folio, into single pages or sometimes into smaller folios of order 2 or more. */
     private Goal split(Pfn head, int order) {
         int newOrder = order > 2 && random.nextBoolean() ? 2 + random.nextInt(order - 2) : 0;
-        Goal unmapToMigrationEntries = freeze(head);
+        Goal unmapToMigrationEntries = unmapForMigration(head);
         boolean uneven = order > 2 && random.oneIn(3);
         return unmapToMigrationEntries
-                .then(step(new Split(head, /* busy= */ false, newOrder, uneven)))
-                .then(finish());
+                .then(goalOfOneStep(new Split(head, /* busy= */ false, newOrder, uneven)))
+                .then(finishAllWork());
     }
 }

@@ -80,7 +80,7 @@ public final class ShortRun {
         draws.take(run, random.ofAnyScale(MOST_STEPS_INSERTED), testsRejections);
         for (MmId mm : before.mms().keys()) {
             if (before.mm(mm).call() == null) {
-                run.reach(goals.finishCall(mm));
+                run.takeStepsOf(goals.finishCall(mm));
             }
         }
     }
@@ -97,12 +97,12 @@ public final class ShortRun {
                 continue;
             }
             if (op instanceof Stg stg) {
-                run.reach(goals.store(stg.mm(), stg.va()));
+                run.takeStepsOf(goals.store(stg.mm(), stg.va()));
             } else if (op instanceof Fault fault) {
-                run.reach(goals.store(fault.mm(), fault.va()));
+                run.takeStepsOf(goals.store(fault.mm(), fault.va()));
             } else if (op instanceof Large.Fault fault) {
-                run.reach(goals.store(fault.mm(), fault.va().plus(random.nextInt(1 << fault.order()))));
-                run.reach(goals.perhapsClean(fault.mm(), fault.va()));
+                run.takeStepsOf(goals.store(fault.mm(), fault.va().plus(random.nextInt(1 << fault.order()))));
+                run.takeStepsOf(goals.perhapsClean(fault.mm(), fault.va()));
             }
         }
     }

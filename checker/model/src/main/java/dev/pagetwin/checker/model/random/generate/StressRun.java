@@ -175,10 +175,10 @@ public final class StressRun {
         run.compareEvery(ModelSize.stepsPerComparison(bounds));
         // Hand the parent's role to a random process, so that it is not always process 0.
         MmId firstChild = random.pick(bounds.mmIds());
-        if (cleanup.call(new Fork(parent, firstChild)) && cleanup.call(new Exit(parent))) {
+        if (cleanup.makeCall(new Fork(parent, firstChild)) && cleanup.makeCall(new Exit(parent))) {
             parent = firstChild;
         }
-        cleanup.call(mmap(Va.of(rangeStart), size.pages()));
+        cleanup.makeCall(mmap(Va.of(rangeStart), size.pages()));
         int maxRounds = size.steps() / MIN_STEPS_PER_ROUND;
         for (int round = 0; round < maxRounds && needsRound(round) && !run.isOver(); round++) {
             fill(round);
@@ -257,16 +257,16 @@ public final class StressRun {
         for (int i = 0; i < bounds.contPtes() && bounds.inRange(first, i + 1); i++) {
             Vma vma = run.machine().mm(parent).vmas().get(first.plus(i));
             if (vma == null) {
-                cleanup.call(mmap(first.plus(i), 1));
+                cleanup.makeCall(mmap(first.plus(i), 1));
             } else if (!vma.mte() || !vma.prot().writable()) {
-                cleanup.call(new Mprotect(parent, first.plus(i), 1, Prot.RW, /* mte= */ true));
+                cleanup.makeCall(new Mprotect(parent, first.plus(i), 1, Prot.RW, /* mte= */ true));
             }
         }
     }
 
     /** Writes to a page. A run that fills swap also writes the rest of its folio, and then swaps everything out. */
     private void write(MmId mm, Va va) {
-        run.reach(goals.write(mm, va));
+        run.takeStepsOf(goals.write(mm, va));
         cleanup.finishCalls();
         Pfn page = run.machine().mm(mm).page(va);
         if (page == null || !size.fillsSwap()) {
@@ -277,7 +277,7 @@ public final class StressRun {
             // The guard of a step returns the reason why the step is rejected, or null if the step is allowed.
             boolean isWritableWithoutFault = new Store(mm, va.plus(i), /* data= */ 0).guard(run.machine()) == null;
             if (isWritableWithoutFault) {
-                run.reach(goals.write(mm, va.plus(i)));
+                run.takeStepsOf(goals.write(mm, va.plus(i)));
             }
         }
         swapOutAll();
@@ -302,7 +302,7 @@ public final class StressRun {
             boolean hasPressureBegun = savesBeforePressure <= 0;
             savesBeforePressure--;
             if (hasPressureBegun) {
-                run.reach(goals.swapOut(page, () -> Op.Alloc.FAILS));
+                run.takeStepsOf(goals.swapOut(page, () -> Op.Alloc.FAILS));
                 return;
             }
         }
@@ -310,7 +310,7 @@ public final class StressRun {
         if (pressure == Pressure.EACH_NTH) {
             failEachAllocationInTurn(page, laterAllocationsFailToo);
         }
-        run.reach(goals.swapOut(page));
+        run.takeStepsOf(goals.swapOut(page));
     }
 
     /**
@@ -320,8 +320,8 @@ public final class StressRun {
     private void failEachAllocationInTurn(Pfn page, boolean laterAllocationsFailToo) {
         for (int nth = 1; nth <= MAX_FAILURES; nth++) {
             Op.Alloc failing = new Op.Alloc(nth, laterAllocationsFailToo);
-            boolean reachedGoal = run.reach(goals.swapOut(page, () -> failing));
-            if (reachedGoal || run.twin().implementation().allocations() < nth) {
+            boolean reachedGoal = run.takeStepsOf(goals.swapOut(page, () -> failing));
+            if (reachedGoal || run.twin().implementation().allocationsOfLastStep() < nth) {
                 return;
             }
         }
@@ -344,9 +344,9 @@ public final class StressRun {
                 continue;
             }
             if (random.oneIn(4)) {
-                cleanup.call(new Exit(child));
+                cleanup.makeCall(new Exit(child));
             } else {
-                cleanup.call(new Fork(parent, child));
+                cleanup.makeCall(new Fork(parent, child));
             }
         }
     }
@@ -357,7 +357,7 @@ public final class StressRun {
         boolean isInLowerHalf = 2 * rangeStart < highestStart;
         int otherEnd = isInLowerHalf ? highestStart : 0;
         if (random.nextBoolean()
-                && cleanup.call(new Mremap(parent, Va.of(rangeStart), size.pages(), size.pages(), Va.of(otherEnd)))) {
+                && cleanup.makeCall(new Mremap(parent, Va.of(rangeStart), size.pages(), size.pages(), Va.of(otherEnd)))) {
             rangeStart = otherEnd;
         }
     }
@@ -382,7 +382,7 @@ public final class StressRun {
     /** Drains the pages of every process, and then ends any swapoff. {@code isLast} marks the run's last round. */
     private void drain(Drain drain, boolean isLast) {
         SwapDeviceId device = random.pick(bounds.deviceIds());
-        boolean hasBegunSwapoff = drain == Drain.SWAPOFF && size.fillsSwap() && cleanup.call(new Swapoff(device));
+        boolean hasBegunSwapoff = drain == Drain.SWAPOFF && size.fillsSwap() && cleanup.makeCall(new Swapoff(device));
         // The last round frees all resident memory piece by piece, because the final cleanup would free it in a single
         // call. A run that fills swap does not need this, because the cleanup reads swap back page by page.
         boolean emptiesMemory = !size.fillsSwap() && isLast;
@@ -429,7 +429,7 @@ public final class StressRun {
             freeEverything();
             cleanup.reuseTagStorage(block -> true);
             // freeEverything() has also removed the parent's mapping, which the next round needs.
-            cleanup.call(mmap(Va.of(rangeStart), size.pages()));
+            cleanup.makeCall(mmap(Va.of(rangeStart), size.pages()));
         } else {
             cleanup.reuseTagStorage(block -> random.oneIn(3));
         }
@@ -439,10 +439,10 @@ public final class StressRun {
     private void freeEverything() {
         for (MmId mm : run.machine().mms().keys()) {
             for (Va pinned : run.machine().mm(mm).pins().keys()) {
-                cleanup.call(new Unpin(mm, pinned));
+                cleanup.makeCall(new Unpin(mm, pinned));
             }
             if (!mm.equals(parent)) {
-                cleanup.call(new Exit(mm));
+                cleanup.makeCall(new Exit(mm));
             }
         }
         // tearDown() ends all processes but one. The parent must survive, so call it only if the parent is alone.
@@ -477,13 +477,13 @@ public final class StressRun {
     private void drainMemory(Drain drain, MmId mm, Va va, int pages) {
         Pfn page = run.machine().mm(mm).page(va);
         if (drain == Drain.REWRITE && page != null && random.oneIn(1 + size.pages() / MIGRATIONS_PER_DRAIN)) {
-            run.reach(goals.migrate(page));
+            run.takeStepsOf(goals.migrate(page));
             cleanup.finishCalls();
         } else if (hasAnyPte(mm, va, pages)) {
             if (pages > 1 && !random.oneIn(4)) {
                 // Sometimes make the PTEs clean and old first, so that the hardware's updates can race with the
                 // discard.
-                run.reach(goals.perhapsClean(mm, va));
+                run.takeStepsOf(goals.perhapsClean(mm, va));
                 // Discard one page first, which breaks up its contpte block or folio.
                 cleanup.discard(mm, va.plus(random.nextInt(pages)), 1);
             }
@@ -509,7 +509,7 @@ public final class StressRun {
                 SlotId slot = KernelGoals.slotAt(run.machine(), mm, va);
                 if (slot != null && run.machine().deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF) {
                     // Bring the page back from swap, as try_to_unuse() does.
-                    run.reach(goals.unuse(mm, va));
+                    run.takeStepsOf(goals.unuse(mm, va));
                 }
             }
         }

@@ -134,11 +134,11 @@ final class BulkMix {
         KernelGoals goals = new KernelGoals(run.machine().bounds(), run::allows);
         for (int i = 0; i < pages; i++) {
             Va va = start.plus(i);
-            if (!random.oneIn(3) && run.reach(goals.access(mm, va, /* write= */ true))) {
+            if (!random.oneIn(3) && run.takeStepsOf(goals.access(mm, va, /* write= */ true))) {
                 run.takeIfEnabled(new Stg(mm, va, /* granule= */ 0, /* tag= */ 1 + i));
                 Pfn page = run.machine().mm(mm).page(va);
                 if (page != null && random.nextBoolean()) {
-                    run.reach(goals.swapOut(page));
+                    run.takeStepsOf(goals.swapOut(page));
                 }
             }
         }

@@ -96,7 +96,7 @@ final class LargeFolioMix {
         start = Va.of(random.nextInt(possibleStarts) * folioPages);
         fill(owner);
         if (random.nextBoolean()) {
-            cleanup.call(new Fork(owner, owner.equals(PARENT) ? CHILD : PARENT));
+            cleanup.makeCall(new Fork(owner, owner.equals(PARENT) ? CHILD : PARENT));
         }
         for (int folio = 0; folio < FOLIOS; folio++) {
             randomiseState(anyProcess(), start.plus(folio * folioPages));
@@ -105,7 +105,7 @@ final class LargeFolioMix {
             MmId mm = anyProcess();
             run.take(rangeCall(mm));
             takeRandomSteps();
-            run.reach(goals.finishCall(mm));
+            run.takeStepsOf(goals.finishCall(mm));
         }
         cleanup.append();
     }
@@ -138,12 +138,12 @@ final class LargeFolioMix {
         } else if (choice == 2) {
             // Give one page of the folio tags, and perhaps make it read-only. Then split the PMD mappings in all
             // processes, swap the folio out, and swap it in again.
-            cleanup.call(new Mprotect(mm, va, /* len= */ 1, random.pick(List.of(Prot.RW, Prot.RO)), /* mte= */ true));
+            cleanup.makeCall(new Mprotect(mm, va, /* len= */ 1, random.pick(List.of(Prot.RW, Prot.RO)), /* mte= */ true));
             run.machine()
                     .mms()
                     .keys()
                     .forEach(owner -> run.takeIfEnabled(new Pmd.Split(owner, first, /* freeze= */ false)));
-            run.reach(goals.swapOut(page));
+            run.takeStepsOf(goals.swapOut(page));
             swapIn(mm, va, page);
         }
     }
@@ -157,7 +157,7 @@ final class LargeFolioMix {
             run.take(new LargeSwapIn.Read(mm, page, order, /* bypass= */ random.nextBoolean()));
             takeRandomSteps();
             run.take(new LargeSwapIn.Map(mm));
-            run.reach(goals.finishCall(mm));
+            run.takeStepsOf(goals.finishCall(mm));
         }
     }
 

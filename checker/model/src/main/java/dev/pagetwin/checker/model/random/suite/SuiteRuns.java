@@ -89,7 +89,7 @@ final class SuiteRuns {
                     original.origin(), original.design(), original.compare(), original.preset(), MAX_STEPS, run -> {
                         run.take(new Bulk.Snapshot());
                         LiveRun withSnapshots =
-                                run.inserting(new Bulk.Snapshot(), steps -> steps % STEPS_PER_SNAPSHOT == phase);
+                                run.withNoOpStep(new Bulk.Snapshot(), steps -> steps % STEPS_PER_SNAPSHOT == phase);
                         original.script().accept(withSnapshots);
                     }));
         }

@@ -100,7 +100,7 @@ final class ArrowSearch {
             kernel.restore(snapshot);
             implementation.run(op);
             // Copy the implementation's permitted choices into the specification's state.
-            after = implementation.adopted(after);
+            after = implementation.withSpreadDirtyBits(after);
         }
         List<Op> steps = new ArrayList<>(node.steps());
         steps.add(op);
@@ -113,7 +113,7 @@ final class ArrowSearch {
     /** Queues a state if it is new, and returns its projection. */
     private Projection enqueueIfNew(Machine m, List<Op> steps) {
         boolean contpte = preset.bounds().cont() > 0;
-        Projection projection = contpte ? Projection.of(m, implementation.words(m)) : Projection.of(m);
+        Projection projection = contpte ? Projection.of(m, implementation.rawPtesByAddress(m)) : Projection.of(m);
         if (visited.add(new Visited(m, projection.statesIn(Diagram.CONTPTE)))) {
             queue.add(new Node(m, projection, contpte ? kernel.snapshot() : null, steps));
         }

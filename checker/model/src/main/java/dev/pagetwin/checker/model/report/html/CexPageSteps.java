@@ -157,7 +157,7 @@ final class CexPageSteps {
         // A frame of the recording holds the states after one step.
         Bounds bounds = recording.snapshots().get(0).spec().machine().bounds();
         // For each step, the index of the first step of its call.
-        List<Integer> firstSteps = StepGroups.of(bounds, ops).firstSteps();
+        List<Integer> firstSteps = StepGroups.groupByCall(bounds, ops).firstSteps();
         for (int i = 0; i < steps.size(); i++) {
             int first = firstSteps.get(i);
             boolean continuesCall = first != i;

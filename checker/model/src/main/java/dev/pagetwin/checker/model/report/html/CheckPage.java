@@ -78,7 +78,7 @@ public final class CheckPage {
                 RaceCoverage.Race race = new RaceCoverage.Race(InFlight.ALL.get(activity), Ops.KINDS.get(operation));
                 long count = races.taken(activity, operation);
                 // This is null if the race can occur.
-                String whyImpossible = ImpossibleRaces.why(race);
+                String whyImpossible = ImpossibleRaces.reasonAgainst(race);
                 if (count > 0) {
                     row.add(Plots.Cell.hit(race + ": " + Plots.withCommas(count) + " times"));
                 } else if (whyImpossible == null) {

@@ -23,6 +23,6 @@ public final class Finish {
     public static void in(LiveRun run, Predicate<Op> release) {
         KernelGoals goals = new KernelGoals(run.machine().bounds(), release.and(run::allows));
         new Cleanup(run, goals).finishCalls();
-        run.reach(goals.finishSwapoff());
+        run.takeStepsOf(goals.finishSwapoff());
     }
 }

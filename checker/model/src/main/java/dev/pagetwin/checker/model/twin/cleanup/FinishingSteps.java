@@ -70,22 +70,22 @@ final class FinishingSteps {
         }
         Op op = null;
         if (chooser.batchesPtes()) {
-            op = chooser.first(m, new Batch.Zap(mm), new Batch.Fork(mm), new Batch.Move(mm), new Batch.Protect(mm));
+            op = chooser.firstPossible(m, new Batch.Zap(mm), new Batch.Fork(mm), new Batch.Move(mm), new Batch.Protect(mm));
         }
         if (op == null) {
-            op = chooser.first(m, CHOICELESS_CALL_STEPS.computeIfAbsent(mm, FinishingSteps::choicelessCallSteps));
+            op = chooser.firstPossible(m, CHOICELESS_CALL_STEPS.computeIfAbsent(mm, FinishingSteps::choicelessCallSteps));
         }
         if (op == null && chooser.bypassesSwapCache()) {
-            op = chooser.withFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
+            op = chooser.withFreeFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
         }
         if (op == null) {
-            op = chooser.withFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ false));
+            op = chooser.withFreeFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ false));
         }
         if (op == null) {
             // Fork must copy a pinned page, instead of sharing it.
-            op = chooser.withFrames(m, ORDER_0, page -> new ForkCopy(mm, page));
+            op = chooser.withFreeFrames(m, ORDER_0, page -> new ForkCopy(mm, page));
         }
-        return op == null ? chooser.first(m, waysToGiveUp(mm)) : op;
+        return op == null ? chooser.firstPossible(m, waysToGiveUp(mm)) : op;
     }
 
     /**
@@ -139,18 +139,18 @@ final class FinishingSteps {
     /** The next step towards unlocking a folio, or null. */
     static @Nullable Op ofFolio(StepChooser chooser, Machine m, Pfn head) {
         if (m.folio(head).lock() != FolioLock.MIGRATION) {
-            return chooser.first(m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
+            return chooser.firstPossible(m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
         }
         if (m.folio(head).copyUncommitted()) {
             // A destination exists, but has not replaced the folio yet. Commit the migration if that would succeed, and
             // else undo it. apply() only computes the outcome, and does not change m.
             Op move = new Migrate.Move(head, /* busy= */ false);
             boolean canMove = move.apply(m).result().equals(Result.OK);
-            return chooser.first(m, canMove ? move : new Migrate.Undo(head));
+            return chooser.firstPossible(m, canMove ? move : new Migrate.Undo(head));
         }
         // Turn each migration entry back into a PTE, and then unlock.
-        Op remap = chooser.atMapping(
+        Op remap = chooser.firstPossibleAtMappings(
                 m, head, (mm, va) -> m.mm(mm).pmdMapped(va) ? new Pmd.Remap(mm, va) : new Migrate.Remap(mm, va));
-        return remap == null ? chooser.first(m, new Migrate.Finish(head)) : remap;
+        return remap == null ? chooser.firstPossible(m, new Migrate.Finish(head)) : remap;
     }
 }

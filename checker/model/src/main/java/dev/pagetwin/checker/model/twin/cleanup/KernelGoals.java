@@ -59,7 +59,7 @@ public class KernelGoals extends StepChooser {
 
     /** The step that populates an anonymous address, or null if no frame is free. */
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
-        return withFrames(m, ORDER_0, page -> new Fault(mm, va, write, page));
+        return withFreeFrames(m, ORDER_0, page -> new Fault(mm, va, write, page));
     }
 
     // ---- goals
@@ -87,28 +87,28 @@ public class KernelGoals extends StepChooser {
         if (pte instanceof Pte.Present entry && entry.waits()) {
             // The PTE is inaccessible until the page has storage for its tags. Make it accessible if the storage is
             // there by now, and otherwise begin to reserve the storage.
-            return first(m, new Storage.Map(mm, va), new Storage.Reserve(mm, va));
+            return firstPossible(m, new Storage.Map(mm, va), new Storage.Reserve(mm, va));
         }
         if (offset != null) {
             // The VMA maps the shmem file. If the file has a page at this offset, map the page, or look it up in swap.
             // If the file has a hole there, add a new page.
             return m.file().entries().has(offset)
-                    ? first(m, new Shmem.Fault(mm, va, write), new Shmem.Lookup(mm, va))
-                    : withFrames(m, ORDER_0, page -> new Shmem.Add(offset, page));
+                    ? firstPossible(m, new Shmem.Fault(mm, va, write), new Shmem.Lookup(mm, va))
+                    : withFreeFrames(m, ORDER_0, page -> new Shmem.Add(offset, page));
         }
         if (pte == null) {
             return anonymousFault(m, mm, va, write);
         }
         if (pte instanceof Pte.Swap) {
-            return first(m, new SwapIn.Lookup(mm, va));
+            return firstPossible(m, new SwapIn.Lookup(mm, va));
         }
         if (pte instanceof Pte.Zero) {
-            return withFrames(m, ORDER_0, page -> new ZeroPage.Cow(mm, va, page));
+            return withFreeFrames(m, ORDER_0, page -> new ZeroPage.Cow(mm, va, page));
         }
         // The page is present, so this is a write to a read-only PTE: reuse the page, whether a PTE or a PMD maps it,
         // or else copy it.
-        Op reuse = first(m, new Cow.Reuse(mm, va), new Pmd.Reuse(mm, va));
-        return reuse != null ? reuse : withFrames(m, ORDER_0, page -> new Cow.Copy(mm, va, page, /* busy= */ false));
+        Op reuse = firstPossible(m, new Cow.Reuse(mm, va), new Pmd.Reuse(mm, va));
+        return reuse != null ? reuse : withFreeFrames(m, ORDER_0, page -> new Cow.Copy(mm, va, page, /* busy= */ false));
     }
 
     /** Writes a folio to swap, and frees it. */
@@ -128,7 +128,7 @@ public class KernelGoals extends StepChooser {
             }
             return m.swapoffRunning()
                     ? unuse(mm, va).next(m)
-                    : first(m, new Swapoff(m.bounds().swapDeviceOf(slot)));
+                    : firstPossible(m, new Swapoff(m.bounds().swapDeviceOf(slot)));
         };
     }
 
@@ -155,19 +155,19 @@ public class KernelGoals extends StepChooser {
     public Goal migrate(Pfn page) {
         // The step that copies the folio into free frames of the same order.
         Goal copy = m ->
-                m.free(page) ? null : withFrames(m, m.folio(page).order(), to -> new Migrate.Copy(m.head(page), to));
+                m.free(page) ? null : withFreeFrames(m, m.folio(page).order(), to -> new Migrate.Copy(m.head(page), to));
         // Unmap the folio, take the copy step a single time, and then finish the migration.
-        return freeze(page).then(copy.once()).then(finish());
+        return unmapForMigration(page).then(copy.once()).then(finishAllWork());
     }
 
     /** Replaces the PTEs of a folio by migration entries. */
-    public Goal freeze(Pfn page) {
+    public Goal unmapForMigration(Pfn page) {
         // Isolate the folio, and then unmap one PTE after the other.
-        return step(new Migrate.Isolate(page)).then(m -> atMapping(m, m.head(page), Migrate.Unmap::new));
+        return goalOfOneStep(new Migrate.Isolate(page)).then(m -> firstPossibleAtMappings(m, m.head(page), Migrate.Unmap::new));
     }
 
     /** Finishes every call, and unlocks every folio. A running swapoff is left running. */
-    public Goal finish() {
+    public Goal finishAllWork() {
         return m -> FinishingSteps.ofAnyWork(this, m);
     }
 

@@ -96,7 +96,7 @@ final class PageReadBack {
             // The ghost state is the specification's record of what user space has last stored.
             boolean expectsTags = !file.ghost().at(offset).tags().isZero();
             if (calls.make(new Shmem.Mmap(mm, va, ONE_PAGE, offset, Prot.RW, /* mte= */ expectsTags))) {
-                run.reach(goals.access(mm, va, /* write= */ false));
+                run.takeStepsOf(goals.access(mm, va, /* write= */ false));
                 readPage(mm, va);
                 calls.make(new Munmap(mm, va, ONE_PAGE));
                 calls.make(new Punch(offset));
@@ -139,15 +139,15 @@ final class PageReadBack {
         Vma vma = run.machine().mm(mm).vmas().at(va);
         if (run.machine().swapoffRunning()) {
             // Let the swapoff bring the page back, as try_to_unuse() does.
-            run.reach(goals.unuse(mm, va));
+            run.takeStepsOf(goals.unuse(mm, va));
         }
         if (!vma.prot().readable()) {
             calls.make(new Mprotect(mm, va, ONE_PAGE, Prot.RO, vma.mte()));
         }
-        if (!run.reach(goals.access(mm, va, /* write= */ false))) {
+        if (!run.takeStepsOf(goals.access(mm, va, /* write= */ false))) {
             // The fault has not succeeded, probably for lack of a free frame. Make room, and try again.
             calls.discardResidentPages();
-            run.reach(goals.access(mm, va, /* write= */ false));
+            run.takeStepsOf(goals.access(mm, va, /* write= */ false));
         }
         calls.finishAll();
     }

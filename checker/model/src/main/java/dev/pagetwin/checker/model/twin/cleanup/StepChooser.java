@@ -60,7 +60,7 @@ public abstract class StepChooser {
     }
 
     /** The first of the steps that is possible, or null. */
-    protected final @Nullable Op first(Machine m, Op... steps) {
+    protected final @Nullable Op firstPossible(Machine m, Op... steps) {
         for (Op op : steps) {
             if (isEnabled(m, op) && allowed.test(op)) {
                 return op;
@@ -75,8 +75,8 @@ public abstract class StepChooser {
     }
 
     /** A goal of a single step: the first of the choices that is possible. */
-    protected final Goal step(Op... choices) {
-        Goal goal = m -> first(m, choices);
+    protected final Goal goalOfOneStep(Op... choices) {
+        Goal goal = m -> firstPossible(m, choices);
         return goal.once();
     }
 
@@ -84,7 +84,7 @@ public abstract class StepChooser {
      * Walks the PTEs and migration entries of a folio, as a reverse map walk does, and builds a step for each. Returns
      * the first of these steps that is possible, or null.
      */
-    protected final @Nullable Op atMapping(Machine m, Pfn head, BiFunction<MmId, Va, Op> step) {
+    protected final @Nullable Op firstPossibleAtMappings(Machine m, Pfn head, BiFunction<MmId, Va, Op> step) {
         List<MmId> mms = m.mms().keys();
         int firstMm = firstMappingProcess(mms.size());
         for (int turn = 0; turn < mms.size(); turn++) {
@@ -94,7 +94,7 @@ public abstract class StepChooser {
                 Va va = Va.of(index);
                 Pfn page = space.page(va);
                 boolean refersToFolio = page != null && m.head(page).equals(head);
-                Op op = refersToFolio ? first(m, step.apply(mm, va)) : null;
+                Op op = refersToFolio ? firstPossible(m, step.apply(mm, va)) : null;
                 if (op != null) {
                     return op;
                 }
@@ -104,13 +104,13 @@ public abstract class StepChooser {
     }
 
     /** Builds a step with 2^order free frames. Returns null if no frames make it possible. */
-    protected final @Nullable Op withFrames(Machine m, int order, Function<Pfn, Op> step) {
+    protected final @Nullable Op withFreeFrames(Machine m, int order, Function<Pfn, Op> step) {
         // The placement works with frame numbers. The lambdas say whether a frame is free, and build the step for it.
         return frames.choose(m, order, pfn -> m.free(Pfn.of(pfn)), pfn -> step.apply(Pfn.of(pfn)), allowed);
     }
 
     /** Builds a step with 2^order free swap slots. Returns null if no slots make it possible. */
-    final @Nullable Op withSlots(Machine m, int order, Function<SlotId, Op> step) {
+    final @Nullable Op withFreeSlots(Machine m, int order, Function<SlotId, Op> step) {
         return slots.choose(
                 m,
                 order,

@@ -42,20 +42,20 @@ final class SwapSteps {
     static @Nullable Op ofSwapOut(StepChooser chooser, Machine m, Pfn head) {
         Folio folio = m.folio(head);
         if (folio.lock() == FolioLock.PAGEOUT) {
-            Op unmap = chooser.atMapping(m, head, Pageout.Unmap::new);
-            return unmap != null ? unmap : chooser.withSlots(m, ORDER_0, slot -> new Pageout.Writepage(head, slot, OK));
+            Op unmap = chooser.firstPossibleAtMappings(m, head, Pageout.Unmap::new);
+            return unmap != null ? unmap : chooser.withFreeSlots(m, ORDER_0, slot -> new Pageout.Writepage(head, slot, OK));
         }
         if (folio.lock() == FolioLock.RECLAIM) {
             // Both steps are enabled only once the last PTE is unmapped.
             Op writeOrDrop =
                     folio.dirty() ? new Reclaim.Writeback(head, OK) : new Reclaim.Drop(head, /* busy= */ false);
-            Op afterUnmap = chooser.first(m, writeOrDrop);
-            return afterUnmap != null ? afterUnmap : chooser.atMapping(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
+            Op afterUnmap = chooser.firstPossible(m, writeOrDrop);
+            return afterUnmap != null ? afterUnmap : chooser.firstPossibleAtMappings(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
         }
         // The folio is not isolated yet. A write to swap that is in progress must end first. If no step applies, the
         // folio is anonymous and not in the swap cache, and needs swap slots.
-        Op isolate = chooser.first(m, new Reclaim.EndWriteback(head), new Reclaim.Isolate(head), new Pageout.Isolate(head));
-        return isolate != null ? isolate : chooser.withSlots(m, folio.order(), slot -> new Reclaim.AddToSwap(head, slot));
+        Op isolate = chooser.firstPossible(m, new Reclaim.EndWriteback(head), new Reclaim.Isolate(head), new Pageout.Isolate(head));
+        return isolate != null ? isolate : chooser.withFreeSlots(m, folio.order(), slot -> new Reclaim.AddToSwap(head, slot));
     }
 
     /** The next step by which a swapoff brings back the page at an address, or null. */
@@ -70,9 +70,9 @@ final class SwapSteps {
         }
         boolean isInSwapCache = m.cachedAt(slot) != null;
         if (!isInSwapCache) {
-            return chooser.withFrames(m, ORDER_0, page -> new Readahead(slot, page));
+            return chooser.withFreeFrames(m, ORDER_0, page -> new Readahead(slot, page));
         }
-        return chooser.first(m, shmemOffset == null ? new Unuse(mm, va) : new Shmem.Unuse(shmemOffset));
+        return chooser.firstPossible(m, shmemOffset == null ? new Unuse(mm, va) : new Shmem.Unuse(shmemOffset));
     }
 
     /** The next step that empties a slot of the device in swapoff, or else the step that ends the swapoff, or null. */
@@ -86,7 +86,7 @@ final class SwapSteps {
             }
         }
         Op[] finishSteps = m.bounds().deviceIds().stream().map(Swapoff.Finish::new).toArray(Op[]::new);
-        return chooser.first(m, finishSteps);
+        return chooser.firstPossible(m, finishSteps);
     }
 
     /**
@@ -96,7 +96,7 @@ final class SwapSteps {
     private static @Nullable Op ofEmptyingSlot(StepChooser chooser, Machine m, SlotId slot) {
         Pfn cached = m.cachedAt(slot);
         if (cached == null) {
-            return chooser.withFrames(m, ORDER_0, page -> new Readahead(slot, page));
+            return chooser.withFreeFrames(m, ORDER_0, page -> new Readahead(slot, page));
         }
         List<Op> steps = new ArrayList<>();
         for (Offset offset : m.file().entries().keys()) {
@@ -112,6 +112,6 @@ final class SwapSteps {
             }
         }
         steps.add(new FreeSwap(m.head(cached)));
-        return chooser.first(m, steps.toArray(Op[]::new));
+        return chooser.firstPossible(m, steps.toArray(Op[]::new));
     }
 }

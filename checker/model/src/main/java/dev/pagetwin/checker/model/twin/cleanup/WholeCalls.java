@@ -46,7 +46,7 @@ final class WholeCalls {
     void finishAll() {
         boolean finished = false;
         while (!finished && !run.isOver()) {
-            finished = run.reach(goals.finish());
+            finished = run.takeStepsOf(goals.finishAllWork());
         }
     }
 
@@ -84,7 +84,7 @@ final class WholeCalls {
     /** Frees the swap slot of a page in the swap cache if possible, and otherwise reclaims the page. */
     private void removeFromSwapCache(Pfn page) {
         if (!run.takeIfEnabled(new FreeSwap(page))) {
-            run.reach(goals.swapOut(page));
+            run.takeStepsOf(goals.swapOut(page));
             finishAll();
         }
     }

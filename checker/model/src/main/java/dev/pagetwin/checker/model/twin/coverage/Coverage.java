@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.twin.coverage;
 
 import dev.pagetwin.checker.model.twin.ModelSize;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Rejection;
@@ -29,7 +29,7 @@ import java.util.TreeSet;
  * <p>A property is an invariant or a <em>monitor</em>, which is a rule about the hardware events of a step. The
  * <em>design</em> is the scheme for managing memory tags that is under test.
  */
-public final class Coverage implements Observer, Serializable {
+public final class Coverage implements RunObserver, Serializable {
     private static final long serialVersionUID = 1L;
 
     /** The counts of each operation, by its name. */
@@ -97,7 +97,7 @@ public final class Coverage implements Observer, Serializable {
     }
 
     @Override
-    public void stepped(Machine before, Op op, Result result) {
+    public void onStep(Machine before, Op op, Result result) {
         steps++;
         Counts counts = counts(Ops.kindOf(op).name());
         // Finding the activities in progress scans the state, which would slow down a large machine.
@@ -116,27 +116,27 @@ public final class Coverage implements Observer, Serializable {
     }
 
     @Override
-    public void judged(String property, long reached) {
+    public void onPreconditionHits(String property, long reached) {
         preconditions.put(property, preconditions.getOrDefault(property, 0L) + reached);
     }
 
     @Override
-    public void changed(BlockChange change, long times) {
+    public void onContpteBlockChanges(BlockChange change, long times) {
         blocks.merge(change, times, Long::sum);
     }
 
     @Override
-    public void differed(Op op) {
+    public void onDesignChoice(Op op) {
         differing.add(Ops.kindOf(op).name());
     }
 
     @Override
-    public void sometimes(String condition, boolean holds) {
+    public void onConditionChecked(String condition, boolean holds) {
         conditions.merge(condition, holds, Boolean::logicalOr);
     }
 
     @Override
-    public void needsReview(String monitor) {
+    public void onReviewNeeded(String monitor) {
         forReview.add(monitor);
     }
 
@@ -164,7 +164,7 @@ public final class Coverage implements Observer, Serializable {
     }
 
     /** Adds to an operation's completed, failed and rejected counts. */
-    public void counted(String operation, long taken, long failed, Map<Rejection, Long> rejected) {
+    public void addOperationCounts(String operation, long taken, long failed, Map<Rejection, Long> rejected) {
         Counts counts = counts(operation);
         counts.taken += taken;
         counts.failed += failed;
@@ -178,13 +178,13 @@ public final class Coverage implements Observer, Serializable {
 
     /** Merges the coverage of another search. */
     public void add(Coverage other) {
-        other.operations.forEach((name, added) -> counted(name, added.taken, added.failed, added.rejected));
-        other.preconditions.forEach(this::judged);
-        other.blocks.forEach(this::changed);
+        other.operations.forEach((name, added) -> addOperationCounts(name, added.taken, added.failed, added.rejected));
+        other.preconditions.forEach(this::onPreconditionHits);
+        other.blocks.forEach(this::onContpteBlockChanges);
         races.add(other.races);
         differing.addAll(other.differing);
         forReview.addAll(other.forReview);
-        other.conditions.forEach(this::sometimes);
+        other.conditions.forEach(this::onConditionChecked);
     }
 
     /** Race coverage: the operations that ran while another was in progress. */

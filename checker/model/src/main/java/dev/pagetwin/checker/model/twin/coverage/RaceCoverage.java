@@ -78,7 +78,7 @@ public final class RaceCoverage implements Serializable {
     }
 
     private static boolean isKnownImpossible(Race race) {
-        return ImpossibleRaces.why(race) != null;
+        return ImpossibleRaces.reasonAgainst(race) != null;
     }
 
     /** The number of distinct races covered. */

@@ -18,7 +18,7 @@ public sealed interface Harm {
     String words();
 
     /** A process that reads at an address gets other data or tags than it should. */
-    record WrongRead(String property, Stores.Kind kind, MmId process, Va va) implements Harm {
+    record WrongRead(String property, StoreHistory.Kind kind, MmId process, Va va) implements Harm {
         @Override
         public String words() {
             return process + " reads wrong " + ValueText.text(kind) + " at " + va;
@@ -68,7 +68,7 @@ public sealed interface Harm {
     record Event(String property, String opening, @Nullable MmId process, String closing, String consequence)
             implements Harm {
         /** The words between an event and its consequence. */
-        public static final String SO = ", so ";
+        public static final String CONSEQUENCE_SEPARATOR = ", so ";
 
         /**
          * Builds an event by concatenating words and ids. The first {@link MmId} among them is the process concerned.
@@ -90,14 +90,14 @@ public sealed interface Harm {
         }
 
         /** Returns a copy with this consequence. */
-        public Event so(String mayFollow) {
+        public Event withConsequence(String mayFollow) {
             return new Event(property, opening, process, closing, mayFollow);
         }
 
         @Override
         public String words() {
             String event = opening + (process == null ? "" : process.symbol()) + closing;
-            return consequence.isEmpty() ? event : event + SO + consequence;
+            return consequence.isEmpty() ? event : event + CONSEQUENCE_SEPARATOR + consequence;
         }
     }
 }

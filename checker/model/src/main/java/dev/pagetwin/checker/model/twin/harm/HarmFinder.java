@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.twin.harm;
 
-import dev.pagetwin.checker.model.twin.harm.Stores.Kind;
+import dev.pagetwin.checker.model.twin.harm.StoreHistory.Kind;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Checks.Place;
@@ -49,10 +49,10 @@ final class HarmFinder {
     private static final Map<String, OwnStore> AFTER_OWN_STORE = Map.of(
             "NoLostData", new OwnStore("the data that {0} stored at {1} is lost", Set.of(Kind.DATA)),
             "NoLostTags", new OwnStore("the tags that {0} stored at {1} are lost", Set.of(Kind.TAGS)),
-            "EmptyEntryReadsZero", new OwnStore("the page that {0} stored to at {1} is gone", Stores.ANY_KIND),
-            "ZeroPageReadsZero", new OwnStore("{0} reads zeroes at {1} where it stored something", Stores.ANY_KIND),
+            "EmptyEntryReadsZero", new OwnStore("the page that {0} stored to at {1} is gone", StoreHistory.ANY_KIND),
+            "ZeroPageReadsZero", new OwnStore("{0} reads zeroes at {1} where it stored something", StoreHistory.ANY_KIND),
             "OnlyLazyFreeIsDiscardable",
-                    new OwnStore("the content that {0} stored at {1} is lost under memory pressure", Stores.ANY_KIND));
+                    new OwnStore("the content that {0} stored at {1} is lost under memory pressure", StoreHistory.ANY_KIND));
 
     /** What a process reads wrongly, by the name of the invariant that it breaks. */
     private static final Map<String, Kind> WRONG_READS =
@@ -68,7 +68,7 @@ final class HarmFinder {
      * @param stores the data and tags that each process has stored during the run
      */
     static @Nullable Harm findHarm(
-            Machine before, List<HardwareEvent> events, Machine after, Accounting accounting, Stores stores) {
+            Machine before, List<HardwareEvent> events, Machine after, Accounting accounting, StoreHistory stores) {
         for (Invariant invariant : Invariants.ALL) {
             // harm() is the invariant's template. It is empty if user space cannot see a violation.
             Place place = invariant.harm().isEmpty() ? null : firstViolation(invariant, after, accounting);
@@ -96,7 +96,7 @@ final class HarmFinder {
     }
 
     /** The effect of a broken invariant, in the most specific words that the run's stores justify. */
-    private static Harm harmOf(Invariant invariant, Place place, Machine m, Stores stores) {
+    private static Harm harmOf(Invariant invariant, Place place, Machine m, StoreHistory stores) {
         String name = invariant.name();
         // Leaked tags and wrong reads have their own types of Harm, and need no template.
         if (name.equals(Harm.LeakedTags.PROPERTY)) {
@@ -119,19 +119,19 @@ final class HarmFinder {
      * Whether the content that belongs at the place was written by a store of one of these kinds. Only two forms of
      * place have content: a process with an address, and a pair that ends in an offset in the shmem file.
      */
-    private static boolean hasStoredAt(Place place, Set<Kind> kinds, Machine m, Stores stores) {
+    private static boolean hasStoredAt(Place place, Set<Kind> kinds, Machine m, StoreHistory stores) {
         List<Object> parts = place.parts();
         if (parts.size() != 2) {
             return false;
         }
         if (parts.get(0) instanceof MmId mm && parts.get(1) instanceof Va va) {
             boolean isMapped = m.mms().has(mm) && m.mm(mm).vmas().has(va);
-            return isMapped && stores.explain(kinds, mm, va, m.stored(mm, va));
+            return isMapped && stores.hasStoredContent(kinds, mm, va, m.stored(mm, va));
         }
         // The ghost state is the specification's record of what user space has last stored.
         return parts.get(1) instanceof Offset offset
                 && m.file().ghost().has(offset)
-                && stores.explainSharedPage(kinds, m.file().ghost().at(offset));
+                && stores.hasStoredSharedContent(kinds, m.file().ghost().at(offset));
     }
 
     /**

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * <p>The {@link Place} of a violation is a list of ids, such as the process A and the address v0. In a template,
  * <code>{0}</code> stands for the first id and <code>{1}</code> for the rest. So <code>the data that {0} stored at {1}
  * is lost</code> becomes "the data that A stored at v0 is lost". In a template without <code>{1}</code>,
- * <code>{0}</code> stands for all ids. A template may end in a consequence, after the separator {@link Harm.Event#SO}.
+ * <code>{0}</code> stands for all ids. A template may end in a consequence, after the separator {@link Harm.Event#CONSEQUENCE_SEPARATOR}.
  */
 final class HarmTemplates {
     /** Splits a template into text and placeholders. It matches the empty string before and after each placeholder. */
@@ -22,7 +22,7 @@ final class HarmTemplates {
 
     /** Puts the place of a violation into the template of its property. */
     static Harm fill(String property, String template, Place place) {
-        String[] eventAndConsequence = template.split(Harm.Event.SO, 2);
+        String[] eventAndConsequence = template.split(Harm.Event.CONSEQUENCE_SEPARATOR, 2);
         List<Object> parts = place.parts();
         boolean splitsPlace = template.contains("{1}") && parts.size() > 1;
         List<Object> phrase = new ArrayList<>();
@@ -34,7 +34,7 @@ final class HarmTemplates {
             }
         }
         Harm.Event event = Harm.Event.of(property, phrase.toArray());
-        return eventAndConsequence.length == 1 ? event : event.so(eventAndConsequence[1]);
+        return eventAndConsequence.length == 1 ? event : event.withConsequence(eventAndConsequence[1]);
     }
 
     private static void addSpaced(List<Object> phrase, List<Object> parts) {

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Bounds;
@@ -55,7 +55,7 @@ public final class ImpactRun {
     private final Implementation impl;
 
     /** Which process has stored what. This only serves to word the report. */
-    private final Stores stores;
+    private final StoreHistory stores;
 
     /** The implementation's current state, with the specification's ghost state. */
     private Machine machine;
@@ -63,7 +63,7 @@ public final class ImpactRun {
     /** The user-visible effect of the last step, or null if it has none. */
     private @Nullable Harm harm;
 
-    private ImpactRun(Implementation impl, Stores stores, Machine machine, @Nullable Harm harm) {
+    private ImpactRun(Implementation impl, StoreHistory stores, Machine machine, @Nullable Harm harm) {
         this.impl = impl;
         this.stores = stores;
         this.machine = machine;
@@ -75,9 +75,9 @@ public final class ImpactRun {
      * null if the run is inconclusive, crashes, or does not diverge after all.
      */
     public static @Nullable ImpactRun of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        LiveRun run = boot(bounds, design, compare).replaying(ops.size());
+        LiveRun run = boot(bounds, design, compare).preparedForReplay(ops.size());
         Twin twin = run.twin();
-        Stores stores = new Stores();
+        StoreHistory stores = new StoreHistory();
         Iterator<Op> remaining = ops.iterator();
         while (remaining.hasNext()) {
             Op op = remaining.next();
@@ -107,12 +107,12 @@ public final class ImpactRun {
     /** Boots a run that compares states, even if the original run has compared only results. */
     private static LiveRun boot(Bounds bounds, Design design, Compare compare) {
         return new LiveRun(
-                new Twin(bounds, design, compare == Compare.RESULTS ? Compare.STATE : compare, Observer.NONE));
+                new Twin(bounds, design, compare == Compare.RESULTS ? Compare.STATE : compare, RunObserver.NONE));
     }
 
     /** Takes over from a twin whose last step, {@code op}, has diverged. Null if it has crashed or is inconclusive. */
     private static @Nullable ImpactRun atDivergence(
-            Twin twin, Stores stores, Op op, Machine before, Divergence divergence) {
+            Twin twin, StoreHistory stores, Op op, Machine before, Divergence divergence) {
         if (divergence.failure() == FailureClass.CRASH) {
             return null;
         }
@@ -137,7 +137,7 @@ public final class ImpactRun {
      * @param implResult the text of the implementation's result
      */
     private static @Nullable ImpactRun afterStep(
-            Implementation impl, Stores stores, Op op, Machine before, Outcome specOutcome, String implResult) {
+            Implementation impl, StoreHistory stores, Op op, Machine before, Outcome specOutcome, String implResult) {
         // The actor of an operation is who starts it. If that is not the kernel, user space sees the returned value.
         boolean returnsValueToUser =
                 Ops.kindOf(op).actor() != Actor.KERNEL && specOutcome.result() instanceof Result.Value;
@@ -191,7 +191,7 @@ public final class ImpactRun {
         if (implResult.equals(specOutcome.result().text())) {
             return specOutcome.machine();
         }
-        Result result = ValueText.result(implResult);
+        Result result = ValueText.parseResult(implResult);
         boolean refused = result instanceof Result.Failed || result instanceof Result.Rejected;
         // path() is the name of the system call or kernel path to which the step belongs.
         boolean storesNothing = refused
@@ -253,10 +253,10 @@ public final class ImpactRun {
      * Returns the harm that could follow from a run which diverges at its last step, although nothing is lost yet.
      * Returns null if there is none, or if the run does not diverge there.
      */
-    public static @Nullable Harm risk(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        LiveRun run = boot(bounds, design, compare).replaying(ops.size());
+    public static @Nullable Harm findRisk(Bounds bounds, Design design, Compare compare, List<Op> ops) {
+        LiveRun run = boot(bounds, design, compare).preparedForReplay(ops.size());
         Twin twin = run.twin();
-        Stores stores = new Stores();
+        StoreHistory stores = new StoreHistory();
         List<Machine> statesBeforeSteps = new ArrayList<>();
         for (Op op : ops) {
             statesBeforeSteps.add(twin.machine());
@@ -282,7 +282,7 @@ public final class ImpactRun {
             }
             // Two failures count as the same result, even with different errnos.
             boolean bothFailed =
-                    ValueText.result(implResult) instanceof Result.Failed && twin.result() instanceof Result.Failed;
+                    ValueText.parseResult(implResult) instanceof Result.Failed && twin.result() instanceof Result.Failed;
             boolean sameResult = implResult.equals(expected) || bothFailed;
             Machine beforeLastStep = statesBeforeSteps.get(statesBeforeSteps.size() - 1);
             return RiskFinder.findRisk(beforeLastStep, twin.machine(), now, impl.accounting(now), stores, sameResult);

@@ -34,7 +34,7 @@ final class RiskFinder {
      *     and are not compared
      */
     static @Nullable Harm findRisk(
-            Machine before, Machine expected, Machine after, Accounting accounting, Stores stores, boolean sameResult) {
+            Machine before, Machine expected, Machine after, Accounting accounting, StoreHistory stores, boolean sameResult) {
         for (Invariant invariant : Invariants.ALL) {
             // risk() is the template for a violation that may lead to a loss. It is empty if there is no such danger.
             Place place = invariant.risk().isEmpty() ? null : HarmFinder.firstViolation(invariant, after, accounting);
@@ -85,7 +85,7 @@ final class RiskFinder {
     }
 
     /** Finds a mapped page that is treated as clean, although the specification would write it to swap first. */
-    private static @Nullable Harm findWronglyCleanPage(Machine expected, Machine after, Stores stores) {
+    private static @Nullable Harm findWronglyCleanPage(Machine expected, Machine after, StoreHistory stores) {
         for (MmId id : after.mms().keys()) {
             if (!expected.mms().has(id)) {
                 continue;
@@ -100,11 +100,11 @@ final class RiskFinder {
                 boolean countsAsClean = actual == null ? pte instanceof Pte.Swap : !isDirty(after, actual);
                 if (mustBeDirty && countsAsClean) {
                     boolean wasStoredByProcess =
-                            expected.mm(id).vmas().has(va) && stores.explain(Stores.ANY_KIND, id, va, expected.stored(id, va));
+                            expected.mm(id).vmas().has(va) && stores.hasStoredContent(StoreHistory.ANY_KIND, id, va, expected.stored(id, va));
                     Harm.Event event = wasStoredByProcess
                             ? disagreement("the content that ", id, " stored at ", va, " is wrongly marked clean")
                             : disagreement("the content of ", id, " at ", va, " is wrongly marked clean");
-                    return event.so("reclaim may discard it");
+                    return event.withConsequence("reclaim may discard it");
                 }
             }
         }
@@ -150,10 +150,10 @@ final class RiskFinder {
             } else if (noCallInProgress
                     && actual.locked()
                     && !expected.folio(page).locked()) {
-                return disagreement("page frame ", page, " is never unlocked").so("its waiters hang");
+                return disagreement("page frame ", page, " is never unlocked").withConsequence("its waiters hang");
             } else if (isDirty(expected, page) && !isDirty(after, page)) {
                 return disagreement("page frame ", page, " is wrongly marked clean")
-                        .so("reclaim may discard its content");
+                        .withConsequence("reclaim may discard its content");
             }
         }
         return null;

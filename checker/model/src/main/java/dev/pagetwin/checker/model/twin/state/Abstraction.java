@@ -44,7 +44,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>The content of a slot with swap count 0 is taken from the specification. Saved tags are optional there
  *       and in the swap slot cache, but must be gone once the slot is free.
  *   <li>With contpte, a PTE may be dirty because another PTE of the same folio and mm is dirty: hardware records a
- *       write for the whole block. {@link #adopted} copies that bit into the specification.
+ *       write for the whole block. {@link #withSpreadDirtyBits} copies that bit into the specification.
  *   <li>A PTE may be young or old where the specification leaves the access flag unknown: hardware may have recorded
  *       an access to another page of the same contpte block.
  *   <li>Ghost state, the record of what user space last stored, exists only in the specification and is copied.
@@ -163,8 +163,8 @@ public final class Abstraction {
      * page can make other PTEs of the folio dirty. The specification must adopt these bits, since later steps read
      * them.
      */
-    public Machine adopted(Machine spec) {
-        return addressSpaces.adopted(spec);
+    public Machine withSpreadDirtyBits(Machine spec) {
+        return addressSpaces.withSpreadDirtyBits(spec);
     }
 
     // ---- the fast comparison, which builds no Machine

@@ -49,13 +49,13 @@ final class CounterAbstraction {
     /** Whether the implementation's counters have the expected values. */
     boolean agreesOnCounts(ReferenceCounts expectedCounts) {
         for (int pfn = 0; pfn < bounds.pages(); pfn++) {
-            if (expectedCounts.references(pfn) != view.refcount(pfn)
-                    || expectedCounts.mappings(pfn) != view.mapcount(pfn)) {
+            if (expectedCounts.refcount(pfn) != view.refcount(pfn)
+                    || expectedCounts.mapcount(pfn) != view.mapcount(pfn)) {
                 return false;
             }
         }
         for (int slot = 0; slot < bounds.slots(); slot++) {
-            if (expectedCounts.users(slot) != view.users(slot)) {
+            if (expectedCounts.swapCount(slot) != view.users(slot)) {
                 return false;
             }
         }
@@ -64,7 +64,7 @@ final class CounterAbstraction {
 
     /** Whether the blocks of dynamic tag storage begin at the expected frames, and have the expected user counts. */
     boolean agreesOnBlocks(ReferenceCounts expectedCounts) {
-        for (Pfn page : expectedCounts.managed()) {
+        for (Pfn page : expectedCounts.framesWithDynamicStorage()) {
             boolean isBlockStart = expectedCounts.beginsBlock(page);
             int frame = page.index();
             if (isBlockStart != beginsStorageBlock(frame)) {

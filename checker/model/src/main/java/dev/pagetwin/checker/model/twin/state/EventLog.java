@@ -89,7 +89,7 @@ public final class EventLog implements HardwareListener {
     }
 
     /** The events of another CPU, and then those of {@link #decode()}. */
-    public List<HardwareEvent> all() {
+    public List<HardwareEvent> decodeWithRaceEvents() {
         List<HardwareEvent> events = decode();
         events.addAll(0, raceEvents);
         return events;
@@ -121,12 +121,12 @@ public final class EventLog implements HardwareListener {
     }
 
     /** Hardware's update of a young or dirty bit for another CPU's access, or null if there was none. */
-    public HardwareEvent.@Nullable Marked mark() {
+    public HardwareEvent.@Nullable Marked hardwareUpdate() {
         return !raceEvents.isEmpty() && raceEvents.get(0) instanceof HardwareEvent.Marked mark ? mark : null;
     }
 
     /** A write to a PTE, with the PTE's earlier value. */
-    record PteWrite(MmId mm, Va va, long was) {}
+    record PteWrite(MmId mm, Va va, long oldValue) {}
 
     /** The step's writes to PTEs, in their order. */
     public List<PteWrite> pteWrites() {
@@ -143,7 +143,7 @@ public final class EventLog implements HardwareListener {
     }
 
     /** Appends to a cache key everything that {@link #decode()} depends on. */
-    public void appendTo(LongArrayList key) {
+    public void appendToCacheKey(LongArrayList key) {
         key.add(log.size());
         key.addAll(log);
         // With contpte, decode() also reads the contpte block around each written PTE.
@@ -165,7 +165,7 @@ public final class EventLog implements HardwareListener {
     /** Appends an event to the log, or aborts the step if it has had too many. */
     private void add(EventType type, int first, int second, long third, long fourth) {
         if (++eventsOfStep > maxEventsOfStep) {
-            throw HangDetector.hang();
+            throw HangDetector.abortAsHang();
         }
         EventCodec.append(log, type, first, second, third, fourth);
     }

@@ -53,11 +53,11 @@ public final class HiddenState {
     }
 
     /** Whether the swap slot has saved tags. */
-    public boolean kept(int slot) {
+    public boolean hasSavedTags(int slot) {
         return slotHasSavedTags[slot];
     }
 
-    /** A granule's saved tag; valid only if {@link #kept}. */
+    /** A granule's saved tag; valid only if {@link #hasSavedTags}. */
     public int savedTag(int slot, int granule) {
         return savedTags[slot * granules + granule];
     }

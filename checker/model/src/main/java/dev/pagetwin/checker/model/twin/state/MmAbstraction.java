@@ -158,7 +158,7 @@ final class MmAbstraction {
     }
 
     /** Copies into the specification's state the dirty bits that contpte spread across a folio. */
-    Machine adopted(Machine spec) {
+    Machine withSpreadDirtyBits(Machine spec) {
         Machine updated = spec;
         // Dirty bits spread only if the kernel folds PTEs into contpte blocks.
         for (int mm = 0; view.folds() && mm < bounds.mms(); mm++) {

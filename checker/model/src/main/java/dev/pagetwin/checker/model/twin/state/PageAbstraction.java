@@ -29,13 +29,13 @@ final class PageAbstraction {
     private final byte[] packedTags;
 
     /** Compares {@link #packedTags} with the specification's tags. */
-    private final EqualTags equalTags;
+    private final TagComparer equalTags;
 
     PageAbstraction(KernelView view, Bounds bounds, byte[] tagBuffer) {
         this.view = view;
         this.tags = tagBuffer;
         this.packedTags = new byte[view.geometry().tagBytes()];
-        this.equalTags = new EqualTags(bounds.pages(), bounds.granules());
+        this.equalTags = new TagComparer(bounds.pages(), bounds.granules());
     }
 
     /** The implementation uses a negative number for "no page". */

@@ -43,7 +43,7 @@ public final class RaceWindows {
         int lastBlock = NO_BLOCK;
         for (EventLog.PteWrite write : writes) {
             MmId mm = write.mm();
-            addRaces(mm, write.va(), write.was(), races);
+            addRaces(mm, write.va(), write.oldValue(), races);
             int block = PteAbstraction.blockNumber(bounds, mm, write.va());
             if (block != lastBlock) {
                 lastBlock = block;
@@ -76,12 +76,12 @@ public final class RaceWindows {
             MmId mm = write.mm();
             int nthWrite = writesPerPte.addOccurrences(List.of(mm, write.va()), 1);
             // A store sets the young bit too, so a load is tried only where a store changes nothing.
-            if (changesPte(RacingAccess.STORE, write.was())) {
+            if (changesPte(RacingAccess.STORE, write.oldValue())) {
                 windows.add(new PteRace(RacingAccess.STORE, mm, write.va(), /* beforeWrite= */ true, nthWrite));
-            } else if (changesPte(RacingAccess.LOAD, write.was())) {
+            } else if (changesPte(RacingAccess.LOAD, write.oldValue())) {
                 windows.add(new PteRace(RacingAccess.LOAD, mm, write.va(), /* beforeWrite= */ true, nthWrite));
             }
-            if (PteCodec.isCont(write.was())) {
+            if (PteCodec.isCont(write.oldValue())) {
                 List<Va> block = PteRace.blockAround(bounds, write.va());
                 readers.add(new PteRace(RacingAccess.GUP, mm, block.get(0), /* beforeWrite= */ false, FIRST_MOMENT));
                 readers.add(

@@ -21,7 +21,7 @@ import java.util.Objects;
 
 /**
  * Computes the reference counts that a kernel should have in a given state: the refcount and mapcount of each page, the
- * swap count of each slot, and the users of each block of dynamic tag storage. {@link #count(Machine)} fills the
+ * swap count of each slot, and the users of each block of dynamic tag storage. {@link #recomputeFor(Machine)} fills the
  * arrays, and the other methods read them.
  *
  * <p>{@link Accounting#of} defines the same counts, but walks the state once for each counter. This class needs one
@@ -38,13 +38,13 @@ public final class ReferenceCounts {
     private final int[] heads;
 
     /** The refcount of each folio, stored at its head frame. */
-    private final int[] references;
+    private final int[] refcounts;
 
-    private final int[] mappings;
-    private final int[] users;
+    private final int[] mapcounts;
+    private final int[] swapCounts;
 
     /** For each frame, the first frame of its tag storage block, or {@link #NONE}. */
-    private final int[] blocks;
+    private final int[] storageBlockOfFrame;
 
     /** At the first frame of each tag storage block, the number of pages that have reserved it. */
     private final int[] storageUsers;
@@ -52,17 +52,17 @@ public final class ReferenceCounts {
     private final BitSet blockStarts = new BitSet();
 
     /** All frames if the machine has dynamic tag storage, and otherwise empty. */
-    private final List<Pfn> managed;
+    private final List<Pfn> framesWithDynamicStorage;
 
     public ReferenceCounts(Bounds bounds) {
         pages = bounds.pfns();
         slots = bounds.slotIds();
         vas = bounds.vaIds().toArray(Va[]::new);
         heads = new int[pages.size()];
-        references = new int[pages.size()];
-        mappings = new int[pages.size()];
-        users = new int[slots.size()];
-        blocks = new int[pages.size()];
+        refcounts = new int[pages.size()];
+        mapcounts = new int[pages.size()];
+        swapCounts = new int[slots.size()];
+        storageBlockOfFrame = new int[pages.size()];
         storageUsers = new int[pages.size()];
         // The layout of tag storage never changes, so the state at boot shows it.
         Machine m = Machine.boot(bounds);
@@ -70,22 +70,22 @@ public final class ReferenceCounts {
         for (Pfn page : pages) {
             // block() is the block that stores a data page's tags. blockAround() is the block that contains a frame.
             boolean hasStorageBlock = hasDynamicTagStorage && m.taggable(page);
-            blocks[page.index()] = hasStorageBlock ? m.block(page).index() : NONE;
+            storageBlockOfFrame[page.index()] = hasStorageBlock ? m.block(page).index() : NONE;
             blockStarts.set(page.index(), Objects.equals(page, m.blockAround(page)));
         }
-        managed = hasDynamicTagStorage ? pages : List.of();
+        framesWithDynamicStorage = hasDynamicTagStorage ? pages : List.of();
     }
 
-    int references(int page) {
-        return references[heads[page]];
+    int refcount(int page) {
+        return refcounts[heads[page]];
     }
 
-    int mappings(int page) {
-        return mappings[page];
+    int mapcount(int page) {
+        return mapcounts[page];
     }
 
-    int users(int slot) {
-        return users[slot];
+    int swapCount(int slot) {
+        return swapCounts[slot];
     }
 
     int storageUsers(int block) {
@@ -98,30 +98,30 @@ public final class ReferenceCounts {
     }
 
     /** All frames if the machine has dynamic tag storage, and otherwise empty. */
-    List<Pfn> managed() {
-        return managed;
+    List<Pfn> framesWithDynamicStorage() {
+        return framesWithDynamicStorage;
     }
 
     /** The counts as a {@link Accounting} with no leaked tags. */
     public Accounting accounting() {
         return new Accounting(
-                IdMap.of(pages, id -> references(id.index())),
-                IdMap.of(pages, id -> mappings[id.index()]),
-                IdMap.of(slots, id -> users[id.index()]),
-                IdMap.of(managed, id -> beginsBlock(id) ? storageUsers[id.index()] : null),
+                IdMap.of(pages, id -> refcount(id.index())),
+                IdMap.of(pages, id -> mapcounts[id.index()]),
+                IdMap.of(slots, id -> swapCounts[id.index()]),
+                IdMap.of(framesWithDynamicStorage, id -> beginsBlock(id) ? storageUsers[id.index()] : null),
                 /* leakedTags= */ List.of());
     }
 
     /** Recomputes all counts for a state. */
-    public void count(Machine m) {
-        Arrays.fill(references, 0);
-        Arrays.fill(mappings, 0);
-        Arrays.fill(users, 0);
+    public void recomputeFor(Machine m) {
+        Arrays.fill(refcounts, 0);
+        Arrays.fill(mapcounts, 0);
+        Arrays.fill(swapCounts, 0);
         Arrays.fill(storageUsers, 0);
         for (int i = 0; i < heads.length; i++) {
             heads[i] = i;
-            if (blocks[i] != NONE && m.page(Pfn.of(i)).reserved()) {
-                storageUsers[blocks[i]]++;
+            if (storageBlockOfFrame[i] != NONE && m.page(Pfn.of(i)).reserved()) {
+                storageUsers[storageBlockOfFrame[i]]++;
             }
         }
         m.folios().forEach(this::countFolio);
@@ -133,18 +133,18 @@ public final class ReferenceCounts {
         Arrays.fill(heads, head.index(), head.index() + folio.pages(), head.index());
         // The swap cache holds one reference for each page, and whoever has locked the folio holds one.
         if (folio.cached()) {
-            references[head.index()] += folio.pages();
+            refcounts[head.index()] += folio.pages();
         }
         if (folio.locked()) {
-            references[head.index()]++;
+            refcounts[head.index()]++;
         }
     }
 
     private void countFileEntry(FileEntry entry) {
         if (entry instanceof FileEntry.Resident resident) {
-            references[heads[resident.page().index()]]++;
+            refcounts[heads[resident.page().index()]]++;
         } else if (entry instanceof FileEntry.Swapped swapped) {
-            users[swapped.slot().index()]++;
+            swapCounts[swapped.slot().index()]++;
         }
     }
 
@@ -152,26 +152,26 @@ public final class ReferenceCounts {
         for (Va va : vas) {
             Pte pte = mm.ptes().get(va);
             if (pte instanceof Pte.Present present) {
-                mappings[present.page().index()]++;
-                references[heads[present.page().index()]]++;
+                mapcounts[present.page().index()]++;
+                refcounts[heads[present.page().index()]]++;
             } else if (pte instanceof Pte.Swap swap) {
-                users[swap.slot().index()]++;
+                swapCounts[swap.slot().index()]++;
             }
             PinnedPage pin = mm.pins().get(va);
             if (pin != null) {
-                references[heads[pin.page().index()]]++;
+                refcounts[heads[pin.page().index()]]++;
             }
             Leaf pmdMapping = mm.leaves().get(va);
             if (pmdMapping != null && pte instanceof Pte.Present present) {
                 // A PMD mapping holds only one reference. The code above counts one for each of its pages, so take the
                 // surplus off.
-                references[heads[present.page().index()]] -= pmdMapping.pages() - 1;
+                refcounts[heads[present.page().index()]] -= pmdMapping.pages() - 1;
             }
         }
         // A call in progress may hold references too.
         Call call = mm.call();
         for (int i = 0; call != null && i < heads.length; i++) {
-            references[heads[i]] += call.references(pages.get(i));
+            refcounts[heads[i]] += call.references(pages.get(i));
         }
     }
 }

@@ -71,7 +71,7 @@ public record StepGroups(List<Integer> firstSteps, int overlaps) {
     }
 
     /** Runs the steps on the specification, from boot. */
-    public static StepGroups of(Bounds bounds, List<Op> ops) {
+    public static StepGroups groupByCall(Bounds bounds, List<Op> ops) {
         // The index of the first step of each unfinished call.
         Map<Work, Integer> inProgress = new HashMap<>();
         List<Integer> firstSteps = new ArrayList<>();

@@ -15,14 +15,14 @@ public final class RunLengths {
 
     /** Shortens tags that are given as one hexadecimal digit per granule. */
     public static String ofTags(String digits) {
-        return digits.length() <= GRANULES ? digits : of(digits.length(), digits::charAt);
+        return digits.length() <= GRANULES ? digits : encode(digits.length(), digits::charAt);
     }
 
     /**
      * The run-length encoding of a row, such as {@code 0*255 a}. If the row has too many runs to show, the text ends
      * with a hash of all values, so that unequal rows look different.
      */
-    public static String of(int length, IntFunction<Object> values) {
+    public static String encode(int length, IntFunction<Object> values) {
         StringJoiner text = new StringJoiner(" ");
         int from = 0;
         for (int run = 0; run < RUNS_SHOWN && from < length; run++) {

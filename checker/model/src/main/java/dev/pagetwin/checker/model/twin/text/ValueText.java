@@ -58,7 +58,7 @@ public final class ValueText {
     }
 
     /** The result that a counterexample file records as this text; null if the text is no result. */
-    public static @Nullable Result result(String text) {
+    public static @Nullable Result parseResult(String text) {
         List<Result> candidates = new ArrayList<>(List.of(Result.OK));
         Stream.of(Errno.values()).map(Result.Failed::new).forEach(candidates::add);
         Stream.of(Rejection.values()).map(Result.Rejected::new).forEach(candidates::add);

@@ -15,7 +15,7 @@ import dev.pagetwin.checker.model.report.ReplaySummary;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
@@ -124,7 +124,7 @@ public final class Pages {
         List<Op> alphabet = preset.alphabet().stream().flatMap(List::stream).toList();
         for (long seed = 1; ; seed++) {
             Random random = new Random(seed);
-            Twin twin = new Twin(preset.bounds(), bug.design(), Compare.STATE, Observer.NONE);
+            Twin twin = new Twin(preset.bounds(), bug.design(), Compare.STATE, RunObserver.NONE);
             List<Op> ops = new ArrayList<>();
             List<Result> results = new ArrayList<>();
             while (ops.size() < min + 200) {

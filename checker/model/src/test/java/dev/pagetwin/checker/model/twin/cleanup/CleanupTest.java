@@ -44,7 +44,7 @@ class CleanupTest {
         for (SeededBugRun bugRun : SeededBugRun.committed()) {
             for (int steps = 1; steps <= bugRun.ops().size(); steps++) {
                 LiveRun run = LiveRun.boot(bugRun.preset().bounds(), Designs.reference(), Compare.STATE)
-                        .withShortcuts();
+                        .skippingInvariantsWhileEqual();
                 bugRun.ops().subList(0, steps).forEach(run::take);
                 Cleanup.end(run);
                 assertThat(run.divergence()).isNull();

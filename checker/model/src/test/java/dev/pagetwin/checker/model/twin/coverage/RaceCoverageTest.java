@@ -41,7 +41,7 @@ class RaceCoverageTest {
         RaceCoverage empty = new RaceCoverage();
         assertThat(empty.reached()).isZero();
         assertThat(empty.reachedThoughImpossible()).isEmpty();
-        assertThat(empty.neverReached()).isNotEmpty().allMatch(race -> ImpossibleRaces.why(race) == null);
+        assertThat(empty.neverReached()).isNotEmpty().allMatch(race -> ImpossibleRaces.reasonAgainst(race) == null);
     }
 
     @Test
@@ -65,7 +65,7 @@ class RaceCoverageTest {
     void reportsImpossibleRacesThatOccur() {
         RaceCoverage races = new RaceCoverage();
         RaceCoverage.Race wrong = new RaceCoverage.Race(inFlight("swapoff"), kind("flush-slot"));
-        assertThat(ImpossibleRaces.why(wrong)).isNotNull();
+        assertThat(ImpossibleRaces.reasonAgainst(wrong)).isNotNull();
         races.count(inSwapoff(), kind("flush-slot"));
         assertThat(races.reachedThoughImpossible()).isEqualTo(List.of(wrong));
     }

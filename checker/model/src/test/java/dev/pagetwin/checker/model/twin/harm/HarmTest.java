@@ -29,10 +29,10 @@ class HarmTest {
                         Op op = randomRun.next(m);
                         m = op.apply(m).machine();
                         Accounting accounting = Accounting.of(m);
-                        assertThat(HarmFinder.findHarm(m, List.of(), m, accounting, new Stores()))
+                        assertThat(HarmFinder.findHarm(m, List.of(), m, accounting, new StoreHistory()))
                                 .as("%s %d %s", preset.name(), seed, op)
                                 .isNull();
-                        assertThat(RiskFinder.findRisk(before, m, m, accounting, new Stores(), /* sameResult= */ true))
+                        assertThat(RiskFinder.findRisk(before, m, m, accounting, new StoreHistory(), /* sameResult= */ true))
                                 .as("%s %d %s", preset.name(), seed, op)
                                 .isNull();
                     }

@@ -189,7 +189,7 @@ final class WorkloadModel {
         }
         reference.run(op);
         // adopted() copies into the specification's state the dirty bits that contpte has spread over a block.
-        return new State(reference.adopted(after), kernel.snapshot());
+        return new State(reference.withSpreadDirtyBits(after), kernel.snapshot());
     }
 
     /** Puts the reference implementation into a state. Returns false if it does not run in this workload. */
@@ -217,7 +217,7 @@ final class WorkloadModel {
     /** Reduces a state to what the state diagrams show. */
     private Projection projection(State state) {
         Machine machine = state.machine();
-        return restoreImplementation(state) ? Projection.of(machine, reference.words(machine)) : Projection.of(machine);
+        return restoreImplementation(state) ? Projection.of(machine, reference.rawPtesByAddress(machine)) : Projection.of(machine);
     }
 
     private static Set<Sighting> intersection(Set<Sighting> first, Set<Sighting> second) {

@@ -6,25 +6,25 @@ import dev.pagetwin.spec.monitor.BlockChange;
 import dev.pagetwin.spec.op.Op;
 
 /** Is told what happens in the run of a {@link Twin}, so that it can measure coverage. */
-public interface Observer {
+public interface RunObserver {
     /** Ignores all events. */
-    Observer NONE = (before, op, result) -> {};
+    RunObserver NONE = (before, op, result) -> {};
 
     /** The specification took a step from this state, or rejected it. */
-    void stepped(Machine before, Op op, Result result);
+    void onStep(Machine before, Op op, Result result);
 
     /** Reports how often the precondition of an invariant or monitor was met. */
-    default void judged(String property, long reached) {}
+    default void onPreconditionHits(String property, long reached) {}
 
     /** Reports how often a contpte block changed in this way, such as by folding or unfolding. */
-    default void changed(BlockChange change, long times) {}
+    default void onContpteBlockChanges(BlockChange change, long times) {}
 
     /** The design has passed this step, but by another legal choice than the reference implementation's. */
-    default void differed(Op op) {}
+    default void onDesignChoice(Op op) {}
 
     /** A step has broken a monitor that only asks for review. */
-    default void needsReview(String monitor) {}
+    default void onReviewNeeded(String monitor) {}
 
-    /** Reports whether one of {@link Design#sometimes} holds after a step. */
-    default void sometimes(String condition, boolean holds) {}
+    /** Reports whether one of {@link Design#conditionsToReach} holds after a step. */
+    default void onConditionChecked(String condition, boolean holds) {}
 }

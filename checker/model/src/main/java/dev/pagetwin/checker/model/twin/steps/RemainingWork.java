@@ -15,23 +15,23 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 
 /**
- * Estimates how much is left to do in a state. The progress check ({@code LivenessCheck}) uses {@link #work} to search
- * for a way to finish all calls, and {@link #total} to see that each step of teardown frees something.
+ * Estimates how much is left to do in a state. The progress check ({@code LivenessCheck}) uses {@link #stepsUntilIdle} to search
+ * for a way to finish all calls, and {@link #distanceToEndOfTeardown} to see that each step of teardown frees something.
  *
- * <p>No measure is negative, or depends on the numbering of processes, pages and slots. The weights in {@link #work}
+ * <p>No measure is negative, or depends on the numbering of processes, pages and slots. The weights in {@link #stepsUntilIdle}
  * only steer the search: a poor weight costs time, but changes no verdict.
  */
-public final class Remaining {
-    /** {@link #total} packs three numbers into a long. Each of the lower two gets this many bits. */
+public final class RemainingWork {
+    /** {@link #distanceToEndOfTeardown} packs three numbers into a long. Each of the lower two gets this many bits. */
     private static final int FIELD_BITS = 20;
 
-    private Remaining() {}
+    private RemainingWork() {}
 
     /**
      * A number that orders states first by what user space holds (processes, VMAs, pins and shmem pages), then by
-     * {@link #work}, and then by the slots in use.
+     * {@link #stepsUntilIdle}, and then by the slots in use.
      */
-    public static long total(Machine m) {
+    public static long distanceToEndOfTeardown(Machine m) {
         long held = m.bounds().offsets() == 0 ? 0 : m.file().entries().size();
         for (int id = 0; id < m.bounds().mms(); id++) {
             Mm mm = m.mms().get(MmId.of(id));
@@ -40,14 +40,14 @@ public final class Remaining {
             }
         }
         // From the most significant field to the least: held, work, and the slots.
-        return (held << (2 * FIELD_BITS)) + ((long) work(m) << FIELD_BITS) + workOfSlots(m);
+        return (held << (2 * FIELD_BITS)) + ((long) stepsUntilIdle(m) << FIELD_BITS) + workOfSlots(m);
     }
 
     /**
      * Roughly the steps until no call, folio lock, writeback or swapoff is in progress. The result is 0 exactly if
      * {@link Finishing#unfinished} is empty.
      */
-    public static int work(Machine m) {
+    public static int stepsUntilIdle(Machine m) {
         int work = 0;
         for (int id = 0; id < m.bounds().mms(); id++) {
             Mm mm = m.mms().get(MmId.of(id));

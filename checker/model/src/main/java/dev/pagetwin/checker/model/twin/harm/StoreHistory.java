@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
  * may say "the tags that A stored at v0" only if A really did: a page can also get its content from fork, mremap, a
  * device, a debugger or another process that maps it.
  */
-public final class Stores {
+public final class StoreHistory {
     /** What a store writes. */
     public enum Kind {
         DATA,
@@ -81,11 +81,11 @@ public final class Stores {
     }
 
     /** Whether a process has stored a value at an address. */
-    public boolean has(Kind kind, MmId process, Va va, int value) {
-        return has(kind, value, write -> write.covers(process, va));
+    public boolean hasStored(Kind kind, MmId process, Va va, int value) {
+        return hasStored(kind, value, write -> write.covers(process, va));
     }
 
-    private boolean has(Kind kind, int value, Predicate<Write> isAtPlace) {
+    private boolean hasStored(Kind kind, int value, Predicate<Write> isAtPlace) {
         return writes.stream().anyMatch(write -> write.kind == kind && write.wrote(value) && isAtPlace.test(write));
     }
 
@@ -93,26 +93,26 @@ public final class Stores {
      * Whether the process has itself stored the {@code expected} content at this address. It is enough that the data or
      * one of the tags matches a store of one of these kinds.
      */
-    boolean explain(Set<Kind> kinds, MmId process, Va va, Content expected) {
-        return explain(kinds, expected, write -> write.covers(process, va));
+    boolean hasStoredContent(Set<Kind> kinds, MmId process, Va va, Content expected) {
+        return hasStoredContent(kinds, expected, write -> write.covers(process, va));
     }
 
     /**
      * Like {@code hasStoredContent}, but for a page of the shared file. Any process may have stored to that page at any
      * address, so every store counts.
      */
-    boolean explainSharedPage(Set<Kind> kinds, Content expected) {
-        return explain(kinds, expected, write -> true);
+    boolean hasStoredSharedContent(Set<Kind> kinds, Content expected) {
+        return hasStoredContent(kinds, expected, write -> true);
     }
 
-    private boolean explain(Set<Kind> kinds, Content expected, Predicate<Write> isAtPlace) {
-        if (kinds.contains(Kind.DATA) && has(Kind.DATA, expected.data(), isAtPlace)) {
+    private boolean hasStoredContent(Set<Kind> kinds, Content expected, Predicate<Write> isAtPlace) {
+        if (kinds.contains(Kind.DATA) && hasStored(Kind.DATA, expected.data(), isAtPlace)) {
             return true;
         }
         return kinds.contains(Kind.TAGS)
                 && IntStream.range(0, expected.tags().granules())
                         .map(expected.tags()::get)
                         .distinct()
-                        .anyMatch(tag -> has(Kind.TAGS, tag, isAtPlace));
+                        .anyMatch(tag -> hasStored(Kind.TAGS, tag, isAtPlace));
     }
 }

@@ -10,7 +10,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * real page costs more than a step, and most steps change neither side. So the last pair that was found equal is
  * remembered for each frame.
  */
-final class EqualTags {
+final class TagComparer {
     private final byte[] unpacked;
 
     /** For each frame, the two values that were last found equal. */
@@ -18,7 +18,7 @@ final class EqualTags {
 
     private final byte[] @Nullable [] packedCopies;
 
-    EqualTags(int frames, int granules) {
+    TagComparer(int frames, int granules) {
         this.unpacked = new byte[granules];
         this.specified = new Tags[frames];
         this.packedCopies = new byte[frames][];

@@ -28,19 +28,19 @@ import java.util.function.Function;
  * </ul>
  *
  * @param outcome the specification's result and the state after the step
- * @param byChoice whether the design has chosen a different result from the reference implementation's
+ * @param differsFromReference whether the design has chosen a different result from the reference implementation's
  * @param lostDirtyBit whether the implementation has reached no allowed outcome of a race, and lacks a dirty bit that
  *     {@code outcome} has
  */
-record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
+record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean lostDirtyBit) {
     /**
      * Takes the step in the specification, and picks the outcome to compare with.
      *
      * @param before the specification's state before the step
      * @param answer the result that the implementation has returned
      */
-    static Allowed of(Op op, Machine before, Result answer, Implementation impl, Compare compare) {
-        HardwareEvent.Marked hardwareUpdate = impl.log().mark();
+    static AllowedOutcome pickFor(Op op, Machine before, Result answer, Implementation impl, Compare compare) {
+        HardwareEvent.Marked hardwareUpdate = impl.log().hardwareUpdate();
         PteRace access = Raced.accessDuring(op);
         if (access != null && hardwareUpdate != null) {
             Function<Machine, Outcome> step =
@@ -49,11 +49,11 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
             // A store has hit a contpte block while the step was unfolding it (clearing PTE_CONT). The dirty bit may
             // then have spread to other PTEs of the block.
             boolean storedDuringUnfold =
-                    hardwareUpdate.dirty() && !hardwareUpdate.contiguous() && wasFolded(access, impl.events());
+                    hardwareUpdate.dirty() && !hardwareUpdate.contiguous() && hadContBit(access, impl.events());
             if (storedDuringUnfold) {
                 outcomes.addAll(new SpreadDirtyBit(access, before, impl.machine(before)).outcomes(step));
             }
-            return ofRace(access, answer, impl, outcomes);
+            return pickRaceOutcome(access, answer, impl, outcomes);
         }
         return withoutRace(op, before, answer, compare);
     }
@@ -61,7 +61,7 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
     /**
      * Whether the PTE of the access had {@code PTE_CONT} when the step began, as the step's first write to it shows.
      */
-    private static boolean wasFolded(PteRace access, List<HardwareEvent> events) {
+    private static boolean hadContBit(PteRace access, List<HardwareEvent> events) {
         for (HardwareEvent event : events) {
             if (event instanceof HardwareEvent.PteWritten write
                     && write.mm().equals(access.mm())
@@ -74,17 +74,17 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
     }
 
     /** The only outcome of a step. */
-    static Allowed exactly(Outcome outcome) {
-        return new Allowed(outcome, /* differsFromReference= */ false, /* lostDirtyBit= */ false);
+    static AllowedOutcome exactly(Outcome outcome) {
+        return new AllowedOutcome(outcome, /* differsFromReference= */ false, /* lostDirtyBit= */ false);
     }
 
     /** The outcome of the step alone. If the comparison permits choices, it follows the implementation's result. */
-    private static Allowed withoutRace(Op op, Machine before, Result answer, Compare compare) {
+    private static AllowedOutcome withoutRace(Op op, Machine before, Result answer, Compare compare) {
         Outcome specified = op.apply(before);
-        if (!compare.refines() || answer.equals(specified.result())) {
+        if (!compare.permitsDesignChoices() || answer.equals(specified.result())) {
             return exactly(specified);
         }
-        return new Allowed(Refinement.outcome(op, before, answer), /* differsFromReference= */ true, /* lostDirtyBit= */ false);
+        return new AllowedOutcome(Refinement.outcome(op, before, answer), /* differsFromReference= */ true, /* lostDirtyBit= */ false);
     }
 
     /**
@@ -94,7 +94,7 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
      *
      * @param outcomes one outcome for each order in which the step and the access may take effect
      */
-    private static Allowed ofRace(PteRace access, Result answer, Implementation impl, List<Outcome> outcomes) {
+    private static AllowedOutcome pickRaceOutcome(PteRace access, Result answer, Implementation impl, List<Outcome> outcomes) {
         Outcome withLostDirtyBit = null;
         for (Outcome candidate : outcomes) {
             Machine actual = impl.machine(candidate.machine());
@@ -108,7 +108,7 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
         }
         return withLostDirtyBit == null
                 ? exactly(outcomes.get(0))
-                : new Allowed(withLostDirtyBit, /* differsFromReference= */ false, /* lostDirtyBit= */ true);
+                : new AllowedOutcome(withLostDirtyBit, /* differsFromReference= */ false, /* lostDirtyBit= */ true);
     }
 
     Result result() {
